@@ -57,14 +57,17 @@ comma := ,
 
 ##@ Use
 
-all: build/build.ninja ## release programs: build/dlogd and build/dlog
-	$(Q)[ -e build/dlogd ] || echo "building dlogd and dlog: the first time that takes a few minutes"
+all: build/build.ninja ## the whole release build: programs, library, manual pages, benchmarks, test programs
 	$(Q)$(NINJA) -C build --quiet
 
-run: deps-build all ## install what is missing, build, start a broker on 127.0.0.1:9092 (ARGS=...)
+programs: build/build.ninja ## only build/dlogd and build/dlog
+	$(Q)[ -e build/dlogd ] || echo "building dlogd and dlog: the first time that takes about a minute"
+	$(Q)$(NINJA) -C build --quiet dlogd dlog
+
+run: deps-build programs ## install what is missing, build, start a broker on 127.0.0.1:9092 (ARGS=...)
 	$(Q)exec build/dlogd $(ARGS)
 
-cluster: deps-build all ## the same with three brokers on 127.0.0.1:11092, 12092 and 13092 that are one cluster
+cluster: deps-build programs ## the same with three brokers on 127.0.0.1:11092, 12092 and 13092 that are one cluster
 	$(Q)exec tools/cluster.sh build/dlogd $(ARGS)
 
 watch: deps-watch ## Prometheus beside them, with the alert rules, on http://localhost:19090
@@ -82,7 +85,7 @@ deb: deps-build deps-deb all ## the Debian package, into build/
 deb-check: deb ## install, upgrade and purge the package in a Debian of its own; as root
 	$(Q)deploy/debian/check.sh "$$(deploy/debian/build.sh build $(VERSION)~before build)" "$$(ls build/*_$(VERSION)_*.deb)"
 
-upgrade-check: deps-build deps-test all ## a cluster goes from FROM=COMMIT to this version and back, under load
+upgrade-check: deps-build deps-test programs ## a cluster goes from FROM=COMMIT to this version and back, under load
 	$(Q)tests/system/upgrade.sh "$(FROM)"
 
 deps: ## install what building, testing and linting need from Debian
@@ -129,7 +132,7 @@ sim-raft: build-check/build.ninja ## the machines that elect a leader and agree 
 	$(Q)$(NINJA) -C build-check --quiet tests/sim/sim-raft
 	$(Q)build-check/tests/sim/sim-raft $(if $(SEED),-v $(SEED),1 $(or $(SEEDS),10000)) $(ARGS)
 
-cluster-faults: deps-build deps-test deps-compat all ## every fault on three real nodes, while librdkafka and Java write; as root (ARGS=...)
+cluster-faults: deps-build deps-test deps-compat programs ## every fault on three real nodes, while librdkafka and Java write; as root (ARGS=...)
 	$(Q)$(PYTHON) tests/system/test_faults.py build/dlogd --dlog build/dlog --all --java $(ARGS)
 
 crash-states: build-check/build.ninja ## every state a crash may leave of a log: SEEDS=n of each workload (12), ARGS=...
