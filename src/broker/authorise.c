@@ -48,7 +48,7 @@ static struct slice host_of(const char *peer)
 static struct meta_user user_of(const struct request *req)
 {
     return (struct meta_user){.principal = slice_of_text(session_principal(req->session)),
-                              .host = host_of(request_peer(req))};
+                              .host = host_of(session_peer(req->session))};
 }
 
 static bool judge(const struct request *req, const struct meta_user *user, int operation,

@@ -149,7 +149,7 @@ void request_answer_none(struct request *req)
 
 const char *request_peer(const struct request *req)
 {
-    return req->session == NULL ? "" : session_peer(req->session);
+    return session_peer(req->session);
 }
 
 void request_drop(struct request *req, const char *reason)

@@ -116,11 +116,6 @@ int32_t session_muted_ms(const struct session *s)
     return left_ms > 0 ? (int32_t)left_ms : 0;
 }
 
-const char *session_peer(const struct session *s)
-{
-    return s->guest != NULL ? s->guest : conn_peer(s->conn);
-}
-
 static void session_flush(struct session *s)
 {
     if (s->is_flushing)

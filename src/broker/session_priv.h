@@ -75,8 +75,13 @@ void session_open(const struct accepted *accepted);
 void session_mute(struct session *session, int32_t ms);
 int32_t session_muted_ms(const struct session *session);
 
-/* "127.0.0.1:53412" */
-const char *session_peer(const struct session *session);
+/* "127.0.0.1:53412"; "" for NULL. */
+static inline const char *session_peer(const struct session *session)
+{
+    if (session == NULL)
+        return "";
+    return session->guest != NULL ? session->guest : conn_peer(session->conn);
+}
 
 /* Who the client has proved to be: "User:CN=alice", or "User:ANONYMOUS". NULL is fine. */
 static inline const char *session_principal(const struct session *session)

@@ -19,6 +19,7 @@ module_sources = files(
   'image_index.c',
   'image_node.c',
   'image_quota.c',
+  'image_text.c',
   'level.c',
   'liveness.c',
   'place.c',
