@@ -168,7 +168,7 @@ def wrong_address(args):
     with node:
         cli = Cli(args.dlog, node.bootstrap)
         said = cli.run("cluster", "status", code=FAILED)
-        require("cannot be reached" in said and "advertised.listeners" in said, said)
+        require("cannot reach 127.0.0.1:1" in said and "advertised.listeners" in said, said)
         require(json.loads(cli.run("cluster", "status", "--json", code=FAILED).splitlines()[-1])["well"] is False, "json")
 
 def log_not_opened(args):

@@ -107,7 +107,8 @@ def bad_files(lab):
         code, said = lab.check(settings)
         require(code == 2 and all(word in said for word in words), f"{settings}: {code} {said}")
     settings = [part for name, value in {"listeners": "SSL://127.0.0.1:1", location: server.cert}.items() for part in ("--set", f"{name}={value}")]
-    done = subprocess.run([lab.args.program, *settings], capture_output=True, text=True, timeout=TIMEOUT_S, cwd=lab.directory)
+    done = subprocess.run([os.path.abspath(lab.args.program), *settings], capture_output=True, text=True, timeout=TIMEOUT_S,
+                          cwd=lab.directory)
     require(done.returncode == 2 and "no private key" in done.stderr, f"{done}")
     require(not os.path.exists(lab.directory + "/dlog-data"), "something was made")
 
