@@ -407,7 +407,7 @@ void producer_expire(struct producers *ps, int64_t wall_ms, int64_t expiration_m
     struct producer *p;
     uint64_t id;
 
-    producer_refusals_age(&ps->refusals);
+    producer_refusals_age(&ps->refusals, wall_ms);
     while ((p = map_u64_next(&ps->by_id, &it, &id)) != NULL) {
         if (p->txn_first_offset < 0 && wall_ms - p->last_timestamp >= expiration_ms) {
             map_u64_remove(&ps->by_id, id);

@@ -3,7 +3,7 @@
 struct refused {
     struct producer_refusal first;
     int16_t behind_left; /* that may still be refused behind it */
-    bool is_old;
+    int64_t seen_ms;     /* when producer_refusals_age first saw it; INT64_MAX: not yet */
 };
 
 void producer_refusals_init(struct producer_refusals *rs)
@@ -49,7 +49,8 @@ static bool is_after(int32_t a, int32_t b)
 
 void producer_refusals_add(struct producer_refusals *rs, const struct producer_refusal *r)
 {
-    const struct refused fresh = {.first = *r, .behind_left = PRODUCER_REFUSALS_BEHIND};
+    const struct refused fresh = {
+        .first = *r, .behind_left = PRODUCER_REFUSALS_BEHIND, .seen_ms = INT64_MAX};
     struct refused *before = find(rs, r->id);
     enum err e;
 
@@ -79,15 +80,15 @@ void producer_refusals_pass(struct producer_refusals *rs, int64_t id, int16_t ep
         drop(rs, r);
 }
 
-void producer_refusals_age(struct producer_refusals *rs)
+void producer_refusals_age(struct producer_refusals *rs, int64_t wall_ms)
 {
     for (size_t i = rs->at.count; i-- > 0;) {
         struct refused *r = vec_at(&rs->at, i);
 
-        if (r->is_old)
+        if (wall_ms < r->seen_ms) /* also when the clock went back */
+            r->seen_ms = wall_ms;
+        else if (wall_ms - r->seen_ms >= PRODUCER_REFUSALS_KEEP_MS)
             vec_remove(&rs->at, i);
-        else
-            r->is_old = true;
     }
 }
 

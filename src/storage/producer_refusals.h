@@ -23,6 +23,7 @@ enum {
     PRODUCER_REFUSALS_MAX = 1024,  /* of more, the oldest are forgotten */
     PRODUCER_REFUSALS_BEHIND = 10, /* refused behind one, until it comes again: twice what clients
                                       have in flight. One that gave it up is told so after that */
+    PRODUCER_REFUSALS_KEEP_MS = 120000, /* longer than a client waits for an answer */
 };
 
 struct producer_refusal {
@@ -48,8 +49,8 @@ void producer_refusals_add(struct producer_refusals *rs, const struct producer_r
 void producer_refusals_pass(struct producer_refusals *rs, int64_t id, int16_t epoch,
                             int32_t last_sequence);
 
-/* A while has passed: forget those that were there at the last call. */
-void producer_refusals_age(struct producer_refusals *rs);
+/* Forget those that were there at a call PRODUCER_REFUSALS_KEEP_MS or more before this one. */
+void producer_refusals_age(struct producer_refusals *rs, int64_t wall_ms);
 
 /* May a producer of whom nothing else is known begin so? */
 bool producer_refusals_admit(const struct producer_refusals *rs, const struct producer_refusal *r);

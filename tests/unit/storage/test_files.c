@@ -437,10 +437,12 @@ static void what_is_behind_a_refused_batch_shares_its_fate(void **state)
     producer_refuse(&ps, &(struct producer_refusal){7, 13, 0}); /* or not */
     assert_int_equal(begins(&ps, 7, 0, 20), E_AGAIN);
 
-    /* Nothing is on its way for that long. */
+    /* Time counts, and not how often retention is checked. Nothing is on its way for that long. */
     producer_expire(&ps, 0, INT64_MAX);
+    producer_expire(&ps, 1, INT64_MAX);
+    producer_expire(&ps, PRODUCER_REFUSALS_KEEP_MS - 1, INT64_MAX);
     assert_int_equal(begins(&ps, 7, 0, 20), E_AGAIN);
-    producer_expire(&ps, 0, INT64_MAX);
+    producer_expire(&ps, PRODUCER_REFUSALS_KEEP_MS, INT64_MAX);
     assert_int_equal(begins(&ps, 7, 0, 20), E_OUT_OF_ORDER);
     producer_release(&ps);
 }
