@@ -1,6 +1,7 @@
 module_sources = files(
   'address.c',
   'arena.c',
+  'base64.c',
   'buf.c',
   'crc32c.c',
   'distance.c',

@@ -1,6 +1,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "base/base64.h"
 #include "base/mem.h"
 #include "codec/codec.h"
 #include "grpc/server_priv.h"
@@ -436,25 +437,11 @@ static char *message_escape(struct grpc_call *call, const char *text)
 /* Binary metadata is base64. */
 static char *details_escape(struct grpc_call *call, struct slice in)
 {
-    static const char DIGITS[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-    char *out = arena_alloc(&call->arena, in.size / 3 * 4 + 5);
-    size_t at = 0;
+    char *out = arena_alloc(&call->arena, BASE64_SIZE(in.size) + 1);
+    size_t size = out == NULL ? 0 : base64_encode(in, out);
 
-    for (size_t i = 0; out != NULL && i < in.size; i += 3) {
-        size_t left = in.size - i;
-        uint32_t bits = (uint32_t)in.at[i] << 16;
-
-        if (left > 1)
-            bits |= (uint32_t)in.at[i + 1] << 8;
-        if (left > 2)
-            bits |= in.at[i + 2];
-        out[at++] = DIGITS[bits >> 18];
-        out[at++] = DIGITS[bits >> 12 & 63];
-        if (left > 1)
-            out[at++] = DIGITS[bits >> 6 & 63];
-        if (left > 2)
-            out[at++] = DIGITS[bits & 63];
-    }
+    while (size > 0 && out[size - 1] == '=') /* gRPC asks senders to leave the padding out */
+        out[--size] = '\0';
     return out;
 }
 

@@ -1,5 +1,6 @@
 test_sources = files(
   'test_address.c',
+  'test_base64.c',
   'test_bytes.c',
   'test_crc32c.c',
   'test_fail.c',
