@@ -1,6 +1,7 @@
 module_sources = files(
   'context.c',
   'guard.c',
+  'hash.c',
   'name.c',
   'pem.c',
   'rules.c',

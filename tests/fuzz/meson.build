@@ -36,6 +36,9 @@ foreach name : ['pem', 'rules']
     fuzz_targets += {'name': name, 'deps': [module_deps['tls']]}
   endif
 endforeach
+if 'sasl' in module_deps
+  fuzz_targets += {'name': 'login', 'deps': [module_deps['sasl']]}
+endif
 foreach name : ['image', 'subscription']
   if 'meta' in module_deps
     fuzz_targets += {'name': name, 'deps': [module_deps['meta']]}

@@ -22,7 +22,7 @@ if 'storage' in module_libs
     'sim-compact-canary': [['sim_compact.c', 'canary_compact.c'], sim_storage_modules],
   }
 endif
-sim_broker_modules = ['base', 'config', 'codec', 'tls', 'record', 'wire', 'meta', 'segment', 'storage', 'trace',
+sim_broker_modules = ['base', 'config', 'codec', 'tls', 'sasl', 'record', 'wire', 'meta', 'segment', 'storage', 'trace',
                       'http', 'replica', 'quorum', 'controller', 'broker', 'admin', 'main']
 sim_canary_args = []
 sim_cluster_canary_args = []
