@@ -133,8 +133,8 @@ def epochs_begin_anew(adopt):
         node.stop()
 
 def entries(node):
-    """Of its data directory; the ballast comes when there is time."""
-    return sorted(set(os.listdir(node.data)) - {"dlog.ballast"})
+    """Of its data directory; without the files that the node writes when there is time."""
+    return sorted(set(os.listdir(node.data)) - {"dlog.ballast", "dlog.clock"})
 
 def cut_off_by_kafka(adopt):
     """It was killed while one compacted segment took the place of two, and had deleted 7 records."""
