@@ -12,7 +12,8 @@
  * (life.c), tells the os within which bounds the time is, and keeps what it knows in a file, so
  * that a machine that starts with a wrong clock does not believe it.
  *
- * dlog.clock, beside the metadata log: "0\n", the earliest time, and how long a jump has waited.
+ * dlog.clock, beside the metadata log: "0\n", the earliest time, how long a jump has waited, and
+ * the latest time, which older versions did not write.
  */
 enum { KEEP_MS = 10 * 60 * 1000, TEXT_MAX = 100 };
 
@@ -27,9 +28,9 @@ static struct os *os_of(const struct controller *ctl)
  * Without a file, the newest record of the metadata log tells when this node wrote last. False:
  * there was none.
  */
-static bool read_past(const struct controller *ctl, int64_t *earliest_out, int64_t *waited_out)
+static bool read_past(const struct controller *ctl, struct meta_clock_past *past_out)
 {
-    long long earliest = 0, waited = 0;
+    long long earliest = 0, waited = 0, latest = 0;
     bool is_kept = true;
     int64_t newest;
     struct buf text;
@@ -37,16 +38,17 @@ static bool read_past(const struct controller *ctl, int64_t *earliest_out, int64
     buf_init(&text, TEXT_MAX);
     if (os_dir_read_file(log_root_dir(quorum_root(ctl->quorum)), file_name, &text) != E_OK ||
         buf_append(&text, "", 1) != E_OK ||
-        sscanf((const char *)text.at, "0 %lld %lld", &earliest, &waited) != 2 || earliest <= 0 ||
-        waited < 0) {
+        sscanf((const char *)text.at, "0 %lld %lld %lld", &earliest, &waited, &latest) < 2 ||
+        earliest <= 0 || waited < 0) {
         newest = quorum_newest_ms(ctl->quorum);
         earliest = newest > 0 ? newest : os_wall_ms(os_of(ctl));
-        waited = 0;
+        waited = latest = 0;
         is_kept = false;
     }
     buf_release(&text);
-    *earliest_out = earliest;
-    *waited_out = waited;
+    *past_out = (struct meta_clock_past){.earliest_ms = earliest,
+                                         .waited_ms = waited,
+                                         .latest_ms = latest > earliest ? latest : earliest};
     return is_kept;
 }
 
@@ -56,8 +58,8 @@ static void keep(struct controller *ctl)
     enum err e;
 
     buf_init(&text, TEXT_MAX);
-    e = buf_printf(&text, "0\n%" PRId64 "\n%" PRId64 "\n", ctl->clock.earliest_ms,
-                   ctl->clock.waited_ms);
+    e = buf_printf(&text, "0\n%" PRId64 "\n%" PRId64 "\n%" PRId64 "\n", ctl->clock.earliest_ms,
+                   ctl->clock.waited_ms, meta_clock_latest(&ctl->clock));
     if (e == E_OK)
         e = os_dir_replace_file(log_root_dir(quorum_root(ctl->quorum)), file_name,
                                 buf_slice(&text));
@@ -85,12 +87,11 @@ void controller_clock_look(struct controller *ctl)
 {
     int64_t wall_ms = os_wall_ms(os_of(ctl));
     int64_t mono_ms = os_mono_ms(os_of(ctl));
-    int64_t others_ms = meta_clock_others(&ctl->clock, mono_ms);
     int64_t skew_ms;
 
     meta_clock_step(&ctl->clock, wall_ms, mono_ms);
     os_set_time_bounds(os_of(ctl), ctl->clock.earliest_ms - mono_ms,
-                       (others_ms != 0 ? others_ms : ctl->clock.earliest_ms) - mono_ms);
+                       meta_clock_latest(&ctl->clock) - mono_ms);
     skew_ms = meta_clock_skew(&ctl->clock, wall_ms, mono_ms);
     atomic_store_explicit(&ctl->clock_skew_ms, skew_ms, memory_order_relaxed);
     tell(ctl, skew_ms);
@@ -99,18 +100,20 @@ void controller_clock_look(struct controller *ctl)
         keep(ctl);
 }
 
-void controller_clock_hear(struct controller *ctl, int64_t others_ms)
+void controller_clock_hear(struct controller *ctl, int64_t others_ms, int64_t late_ms)
 {
-    if (others_ms > 0)
-        meta_clock_hear(&ctl->clock, others_ms, os_mono_ms(os_of(ctl)));
+    if (others_ms <= 0)
+        return;
+    meta_clock_hear(&ctl->clock, others_ms, late_ms, os_mono_ms(os_of(ctl)));
+    controller_clock_look(ctl); /* the same answer may let this broker lead */
 }
 
 void controller_clock_init(struct controller *ctl)
 {
-    int64_t earliest_ms, waited_ms;
-    bool is_kept = read_past(ctl, &earliest_ms, &waited_ms);
+    struct meta_clock_past past;
+    bool is_kept = read_past(ctl, &past);
 
-    meta_clock_init(&ctl->clock, earliest_ms, waited_ms, os_mono_ms(os_of(ctl)));
+    meta_clock_init(&ctl->clock, &past, os_mono_ms(os_of(ctl)));
     ctl->clock_kept_ms = ctl->clock.mono_ms;
     controller_clock_look(ctl);
     /* The first time at once: records may be written by a clock that is as wrong as ours then. */

@@ -215,7 +215,7 @@ void controller_clock_release(struct controller *ctl);
 void controller_clock_look(struct controller *ctl);
 
 /* Another node says what time most brokers have; 0: it does not. */
-void controller_clock_hear(struct controller *ctl, int64_t others_ms);
+void controller_clock_hear(struct controller *ctl, int64_t others_ms, int64_t late_ms);
 
 /* hang.c */
 

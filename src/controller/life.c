@@ -275,7 +275,7 @@ static void beaten(struct controller *ctl, const struct wire_broker_heartbeat_re
     }
     if (response->error_code != WIRE_ERROR_NONE)
         return;
-    controller_clock_hear(ctl, response->wall_clock_ms);
+    controller_clock_hear(ctl, response->wall_clock_ms, response->late_clock_ms);
     if (response->is_fenced != life->is_fenced)
         trace_event(ctl->trace, response->is_fenced ? TRACE_WARN : TRACE_INFO, TRACE_QUORUM,
                     response->is_fenced ? "fenced" : "unfenced",

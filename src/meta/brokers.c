@@ -325,13 +325,11 @@ static void compare_clocks(struct meta_control *control,
                            const struct wire_broker_heartbeat_request *request,
                            struct wire_broker_heartbeat_response *response)
 {
-    int64_t skew_ms;
-
-    if (request->wall_clock_ms != 0)
-        meta_liveness_set_skew(control->liveness, request->broker_id,
-                               request->wall_clock_ms - control->wall_ms);
-    if (meta_liveness_skew(control->liveness, control->now_ms, &skew_ms))
-        response->wall_clock_ms = control->wall_ms + skew_ms;
+    if (request->wall_clock_ms > 0)
+        meta_liveness_set_clock(control->liveness, request->broker_id, request->wall_clock_ms,
+                                control->now_ms);
+    meta_liveness_time(control->liveness, control->now_ms, &response->wall_clock_ms,
+                       &response->late_clock_ms);
 }
 
 enum err meta_heartbeat(struct meta_control *control,

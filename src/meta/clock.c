@@ -6,16 +6,19 @@ enum {
 
 static const int64_t WAIT_MS_MAX = (int64_t)24 * 3600 * 1000;
 
-void meta_clock_init(struct meta_clock *clock, int64_t earliest_ms, int64_t waited_ms,
-                     int64_t mono_ms)
+void meta_clock_init(struct meta_clock *clock, const struct meta_clock_past *past, int64_t mono_ms)
 {
-    *clock =
-        (struct meta_clock){.earliest_ms = earliest_ms, .waited_ms = waited_ms, .mono_ms = mono_ms};
+    *clock = (struct meta_clock){.earliest_ms = past->earliest_ms,
+                                 .waited_ms = past->waited_ms,
+                                 .mono_ms = mono_ms,
+                                 .late_ms = past->latest_ms,
+                                 .others_mono_ms = mono_ms};
 }
 
-void meta_clock_hear(struct meta_clock *clock, int64_t others_ms, int64_t mono_ms)
+void meta_clock_hear(struct meta_clock *clock, int64_t others_ms, int64_t late_ms, int64_t mono_ms)
 {
     clock->others_ms = others_ms;
+    clock->late_ms = late_ms > others_ms ? late_ms : others_ms;
     clock->others_mono_ms = mono_ms;
 }
 
@@ -61,8 +64,17 @@ void meta_clock_step(struct meta_clock *clock, int64_t wall_ms, int64_t mono_ms)
             return;
     }
     clock->earliest_ms = now_ms;
-    clock->offset_ms = wall_ms - mono_ms;
+    clock->offset_ms = now_ms - mono_ms; /* not of a wall clock that the others contradict */
     clock->waited_ms = 0;
+}
+
+int64_t meta_clock_latest(const struct meta_clock *clock)
+{
+    int64_t age_ms = clock->mono_ms - clock->others_mono_ms;
+
+    if (age_ms > META_CLOCK_FRESH_MS || clock->late_ms + age_ms < clock->earliest_ms)
+        return clock->earliest_ms;
+    return clock->late_ms + age_ms;
 }
 
 int64_t meta_clock_skew(const struct meta_clock *clock, int64_t wall_ms, int64_t mono_ms)

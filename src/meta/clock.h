@@ -14,6 +14,9 @@
  * of the jump, a day at most, in which neither the wall clock nor the others took it back. A clock
  * that goes back is followed at once, and so is one that the others confirm after a start.
  *
+ * Timestamps of clients are accepted up to the latest time that it can be. Of two clocks nobody
+ * knows which is right: the earlier one counts for deleting, the later one for accepting.
+ *
  * Owner: the host of the quorum; its thread. Times in ms; `wall` since 1970, `mono` monotonic.
  */
 enum {
@@ -26,23 +29,32 @@ struct meta_clock {
     int64_t earliest_ms; /* as of mono_ms */
     int64_t mono_ms;
     int64_t waited_ms; /* since a jump ahead, also before a restart */
-    int64_t offset_ms; /* of the wall clock to mono, at the start or when it was last believed */
+    int64_t offset_ms; /* to mono, of the wall clock at the start or the time last believed */
     int64_t others_ms; /* as of others_mono_ms; 0: never heard */
     int64_t others_mono_ms;
+    int64_t late_ms; /* by the others, or by the last run; as of others_mono_ms */
 };
 
-/* `earliest_ms` and `waited_ms` are those of the last run, or whatever is known to be past. */
-void meta_clock_init(struct meta_clock *clock, int64_t earliest_ms, int64_t waited_ms,
-                     int64_t mono_ms);
+/* Of the last run, or whatever is known to be past. */
+struct meta_clock_past {
+    int64_t earliest_ms;
+    int64_t waited_ms;
+    int64_t latest_ms;
+};
 
-/* The controller says what time most nodes have. */
-void meta_clock_hear(struct meta_clock *clock, int64_t others_ms, int64_t mono_ms);
+void meta_clock_init(struct meta_clock *clock, const struct meta_clock_past *past, int64_t mono_ms);
+
+/* The controller says what time most nodes have (meta_liveness_time); `late_ms` 0: not told. */
+void meta_clock_hear(struct meta_clock *clock, int64_t others_ms, int64_t late_ms, int64_t mono_ms);
 
 /* The time now by the other nodes' clocks; 0: not known. */
 int64_t meta_clock_others(const struct meta_clock *clock, int64_t mono_ms);
 
 /* Now and then, at least once in some minutes: bring earliest_ms to now. */
 void meta_clock_step(struct meta_clock *clock, int64_t wall_ms, int64_t mono_ms);
+
+/* The latest time that it can be as of the last step, leaving the wall clock aside. */
+int64_t meta_clock_latest(const struct meta_clock *clock);
 
 /* How far the wall clock is ahead of the others', or, alone, of what it should be by its past. */
 int64_t meta_clock_skew(const struct meta_clock *clock, int64_t wall_ms, int64_t mono_ms);

@@ -7,8 +7,8 @@ struct session {
     int64_t offset;      /* of the metadata that the broker has applied; -1: not told */
     int64_t stop_offset; /* that the others must reach before it stops; -1: does not want to */
     bool is_full;
-    bool has_skew;
-    int64_t skew_ms; /* of its wall clock */
+    bool has_clock;
+    int64_t clock_ms; /* its wall clock minus our monotonic one; our wall clock may jump */
 };
 
 static struct session *session_of(const struct meta_liveness *liveness, int32_t broker_id)
@@ -84,13 +84,14 @@ bool meta_liveness_is_full(const struct meta_liveness *liveness, int32_t broker_
     return session != NULL && session->is_full;
 }
 
-void meta_liveness_set_skew(struct meta_liveness *liveness, int32_t broker_id, int64_t skew_ms)
+void meta_liveness_set_clock(struct meta_liveness *liveness, int32_t broker_id, int64_t wall_ms,
+                             int64_t now_ms)
 {
     struct session *session = session_of(liveness, broker_id);
 
     if (session != NULL) {
-        session->has_skew = true;
-        session->skew_ms = skew_ms;
+        session->has_clock = true;
+        session->clock_ms = wall_ms - now_ms;
     }
 }
 
@@ -98,7 +99,7 @@ void meta_liveness_set_skew(struct meta_liveness *liveness, int32_t broker_id, i
 static bool is_clock(const struct meta_liveness *liveness, const struct session *session,
                      int64_t now_ms)
 {
-    return session->has_skew && session->heard_ms + liveness->session_ms >= now_ms;
+    return session->has_clock && session->heard_ms + liveness->session_ms >= now_ms;
 }
 
 /* How many clocks are behind this one; of equal ones, those that come before it. */
@@ -114,13 +115,14 @@ static size_t rank_of(const struct meta_liveness *liveness, const struct session
         if (other == session)
             is_before = false;
         else if (is_clock(liveness, other, now_ms))
-            rank += other->skew_ms < session->skew_ms ||
-                    (other->skew_ms == session->skew_ms && is_before);
+            rank += other->clock_ms < session->clock_ms ||
+                    (other->clock_ms == session->clock_ms && is_before);
     }
     return rank;
 }
 
-bool meta_liveness_skew(const struct meta_liveness *liveness, int64_t now_ms, int64_t *skew_out)
+bool meta_liveness_time(const struct meta_liveness *liveness, int64_t now_ms, int64_t *early_out,
+                        int64_t *late_out)
 {
     struct map_iter it = {0};
     const struct session *session;
@@ -128,15 +130,19 @@ bool meta_liveness_skew(const struct meta_liveness *liveness, int64_t now_ms, in
 
     while ((session = map_u64_next(&liveness->sessions, &it, NULL)) != NULL)
         count += is_clock(liveness, session, now_ms);
+    if (count < 2)
+        return false;
     it = (struct map_iter){0};
-    while (count > 1 && (session = map_u64_next(&liveness->sessions, &it, NULL)) != NULL) {
-        if (is_clock(liveness, session, now_ms) &&
-            rank_of(liveness, session, now_ms) == (count - 1) / 2) {
-            *skew_out = session->skew_ms;
-            return true;
-        }
+    while ((session = map_u64_next(&liveness->sessions, &it, NULL)) != NULL) {
+        size_t rank =
+            is_clock(liveness, session, now_ms) ? rank_of(liveness, session, now_ms) : count;
+
+        if (rank == (count - 1) / 2)
+            *early_out = now_ms + session->clock_ms;
+        if (rank == count / 2)
+            *late_out = now_ms + session->clock_ms;
     }
-    return false;
+    return true;
 }
 
 void meta_liveness_doubt(struct meta_liveness *liveness, int32_t broker_id, int64_t now_ms)

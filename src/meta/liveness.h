@@ -38,14 +38,16 @@ NODISCARD enum err meta_liveness_hear(struct meta_liveness *liveness, int32_t br
 void meta_liveness_set_full(struct meta_liveness *liveness, int32_t broker_id, bool is_full);
 bool meta_liveness_is_full(const struct meta_liveness *liveness, int32_t broker_id);
 
-/* By how much the broker's wall clock is ahead of the controller's. */
-void meta_liveness_set_skew(struct meta_liveness *liveness, int32_t broker_id, int64_t skew_ms);
+/* What the broker's wall clock says now. */
+void meta_liveness_set_clock(struct meta_liveness *liveness, int32_t broker_id, int64_t wall_ms,
+                             int64_t now_ms);
 
 /*
- * The same of most brokers that were heard in time: the median, of an even number the lower one.
- * False: fewer than two have told.
+ * The time by the clocks of most brokers that were heard in time: their median, twice, or of an
+ * even number the two in the middle. False: fewer than two have told.
  */
-bool meta_liveness_skew(const struct meta_liveness *liveness, int64_t now_ms, int64_t *skew_out);
+bool meta_liveness_time(const struct meta_liveness *liveness, int64_t now_ms, int64_t *early_out,
+                        int64_t *late_out);
 
 /* Something speaks against the broker: it has half a session to prove that it lives. */
 void meta_liveness_doubt(struct meta_liveness *liveness, int32_t broker_id, int64_t now_ms);
