@@ -4,6 +4,7 @@
 
 #include "base/heap.h"
 #include "base/list.h"
+#include "base/search.h"
 #include "base/sort.h"
 
 /* ---- range ---- */
@@ -26,20 +27,11 @@ static int compare_ranked(const void *a, const void *b)
 
 static bool class_has(const struct assignor_class *c, int32_t topic)
 {
-    int32_t low = 0;
-    int32_t high = c->topic_count;
+    struct search s = search_init(c->topic_count);
 
-    while (low < high) {
-        int32_t middle = low + (high - low) / 2;
-
-        if (c->topics[middle] == topic)
-            return true;
-        if (c->topics[middle] < topic)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return false;
+    while (search_next(&s))
+        search_tell(&s, c->topics[s.at] < topic);
+    return s.at < c->topic_count && c->topics[s.at] == topic;
 }
 
 static const struct assignor_class *class_of(const struct assignor *a, int32_t member)

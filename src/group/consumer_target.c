@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/hash.h"
+#include "base/search.h"
 #include "base/sort.h"
 #include "group/assignor_priv.h"
 #include "meta/image.h"
@@ -58,21 +59,13 @@ static int compare_topics(const void *a, const void *b)
 
 static int32_t find_topic(const struct consumer_plan *plan, struct uuid id)
 {
-    int32_t low = 0;
-    int32_t high = plan->assignor.topic_count;
+    struct search s = search_init(plan->assignor.topic_count);
 
-    while (low < high) {
-        int32_t middle = low + (high - low) / 2;
-        int order = memcmp(plan->topics[middle].id.bytes, id.bytes, sizeof(id.bytes));
-
-        if (order == 0)
-            return middle;
-        if (order < 0)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return -1;
+    while (search_next(&s))
+        search_tell(&s, memcmp(plan->topics[s.at].id.bytes, id.bytes, sizeof(id.bytes)) < 0);
+    if (s.at == plan->assignor.topic_count || !uuid_equal(plan->topics[s.at].id, id))
+        return -1;
+    return (int32_t)s.at;
 }
 
 static int32_t drop_twins(struct assignor_topic *topics, int32_t count)

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "base/search.h"
 #include "base/sort.h"
 
 /* ---- partitions ---- */
@@ -33,21 +34,11 @@ static void sort(struct group_parts *parts)
 
 bool group_parts_have(const struct group_parts *parts, struct group_part part)
 {
-    int32_t low = 0;
-    int32_t high = parts->count;
+    struct search s = search_init(parts->count);
 
-    while (low < high) {
-        int32_t middle = low + (high - low) / 2;
-        int order = group_part_compare(&parts->at[middle], &part);
-
-        if (order == 0)
-            return true;
-        if (order < 0)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return false;
+    while (search_next(&s))
+        search_tell(&s, group_part_compare(&parts->at[s.at], &part) < 0);
+    return s.at < parts->count && group_part_compare(&parts->at[s.at], &part) == 0;
 }
 
 bool group_parts_equal(const struct group_parts *a, const struct group_parts *b)
@@ -227,21 +218,11 @@ enum err group_names_of(const struct slice *from, int32_t count, struct arena *a
 
 bool group_names_have(const struct group_names *names, struct slice name)
 {
-    int32_t low = 0;
-    int32_t high = names->count;
+    struct search s = search_init(names->count);
 
-    while (low < high) {
-        int32_t middle = low + (high - low) / 2;
-        int order = slice_compare(names->at[middle], name);
-
-        if (order == 0)
-            return true;
-        if (order < 0)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return false;
+    while (search_next(&s))
+        search_tell(&s, slice_compare(names->at[s.at], name) < 0);
+    return s.at < names->count && slice_compare(names->at[s.at], name) == 0;
 }
 
 bool group_names_equal(const struct group_names *a, const struct group_names *b)

@@ -1,6 +1,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "base/search.h"
 #include "config/value.h"
 #include "meta/image_priv.h"
 
@@ -44,24 +45,12 @@ static struct map_slice *type_get(struct meta_image *image, int8_t type)
 /* Where `name` is, or where it would go. */
 static size_t config_position(struct meta_configs configs, struct slice name, bool *found_out)
 {
-    size_t low = 0;
-    size_t high = configs.count;
+    struct search s = search_init((int64_t)configs.count);
 
-    while (low < high) {
-        size_t middle = (low + high) / 2;
-        int order = slice_compare(configs.at[middle].name, name);
-
-        if (order == 0) {
-            *found_out = true;
-            return middle;
-        }
-        if (order < 0)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    *found_out = false;
-    return low;
+    while (search_next(&s))
+        search_tell(&s, slice_compare(configs.at[s.at].name, name) < 0);
+    *found_out = (size_t)s.at < configs.count && slice_compare(configs.at[s.at].name, name) == 0;
+    return (size_t)s.at;
 }
 
 static struct meta_configs configs_of(const struct meta_resource_configs *resource)

@@ -1,6 +1,7 @@
 #include <assert.h>
 
 #include "base/mem.h"
+#include "base/search.h"
 #include "meta/image_priv.h"
 
 /*
@@ -60,18 +61,11 @@ static void host_free_unused(struct meta_image *image, int32_t broker_id)
 /* Where the broker is in the topic's list, or would go. */
 static int32_t place_of(const struct meta_topic *topic, int32_t broker_id)
 {
-    int32_t low = 0;
-    int32_t high = topic->host_count;
+    struct search s = search_init(topic->host_count);
 
-    while (low < high) {
-        int32_t middle = low + (high - low) / 2;
-
-        if (topic->hosts[middle].broker_id < broker_id)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    while (search_next(&s))
+        search_tell(&s, topic->hosts[s.at].broker_id < broker_id);
+    return (int32_t)s.at;
 }
 
 static bool is_there(const struct meta_topic *topic, int32_t at, int32_t broker_id)

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "base/search.h"
 #include "meta/image_priv.h"
 
 /*
@@ -86,18 +87,11 @@ static int32_t id_at(const struct vec *nodes, size_t index)
 /* Index of the first one whose id is not below `id`. */
 static size_t node_position(const struct vec *nodes, int32_t id)
 {
-    size_t low = 0;
-    size_t high = nodes->count;
+    struct search s = search_init((int64_t)nodes->count);
 
-    while (low < high) {
-        size_t middle = (low + high) / 2;
-
-        if (id_at(nodes, middle) < id)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    while (search_next(&s))
+        search_tell(&s, id_at(nodes, (size_t)s.at) < id);
+    return (size_t)s.at;
 }
 
 static void *node_find(const struct vec *nodes, int32_t id)

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "base/search.h"
 #include "os/dir.h"
 #include "replica/manager_priv.h"
 
@@ -16,18 +17,11 @@ struct listing {
 /* Where `name` is in the sorted array, or belongs. */
 static size_t position(const struct replica_roots *roots, const char *name)
 {
-    size_t low = 0;
-    size_t high = roots->found_count;
+    struct search s = search_init((int64_t)roots->found_count);
 
-    while (low < high) {
-        size_t middle = (low + high) / 2;
-
-        if (strcmp(roots->found[middle].name, name) < 0)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    while (search_next(&s))
+        search_tell(&s, strcmp(roots->found[s.at].name, name) < 0);
+    return (size_t)s.at;
 }
 
 static char *copy_name(const char *name)

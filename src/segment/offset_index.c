@@ -3,6 +3,7 @@
 #include <assert.h>
 
 #include "base/bytes.h"
+#include "base/search.h"
 
 void offset_index_init(struct segment_index *ix)
 {
@@ -62,21 +63,14 @@ enum err offset_index_find(const struct segment_index *ix, int64_t base_offset, 
 struct offset_index_entry offset_index_find_pos(const struct segment_index *ix, int64_t base_offset,
                                                 int64_t pos)
 {
-    int64_t low = 0;
-    int64_t high = ix->count;
+    struct search s = search_init(ix->count);
     struct offset_index_entry entry = {.last_offset = -1, .pos = 0};
 
     assert(ix->is_loaded || ix->count == 0);
-    while (low < high) {
-        int64_t middle = low + (high - low) / 2;
-
-        if (loaded_at(ix, middle).pos <= pos)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    if (low > 0)
-        entry = loaded_at(ix, low - 1);
+    while (search_next(&s))
+        search_tell(&s, loaded_at(ix, s.at).pos <= pos);
+    if (s.at > 0)
+        entry = loaded_at(ix, s.at - 1);
     entry.last_offset += base_offset;
     return entry;
 }
@@ -84,25 +78,21 @@ struct offset_index_entry offset_index_find_pos(const struct segment_index *ix, 
 enum err offset_index_find_after(const struct segment_index *ix, int64_t base_offset, int64_t pos,
                                  struct offset_index_entry *entry_out)
 {
-    struct offset_index_entry entry = {0}, found = {0};
+    struct offset_index_entry entry, found = {0};
     uint8_t bytes[SEGMENT_INDEX_ENTRY_MAX];
-    int64_t low = 0, high = ix->count;
+    struct search s = search_init(ix->count);
 
-    while (low < high) {
-        int64_t middle = low + (high - low) / 2;
-        enum err e = segment_index_get(ix, middle, bytes);
+    while (search_next(&s)) {
+        enum err e = segment_index_get(ix, s.at, bytes);
 
         if (e != E_OK)
             return e;
         entry = decode(bytes, base_offset);
-        if (entry.pos < pos) {
-            low = middle + 1;
-        } else {
-            high = middle;
+        if (entry.pos >= pos)
             found = entry;
-        }
+        search_tell(&s, entry.pos < pos);
     }
-    if (high == ix->count)
+    if (s.at == ix->count)
         return E_NOT_FOUND;
     *entry_out = found;
     return E_OK;

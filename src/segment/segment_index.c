@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/bytes.h"
+#include "base/search.h"
 #include "os/dir.h"
 #include "os/file.h"
 
@@ -84,31 +85,28 @@ static enum err file_entry(const struct segment_index *ix, struct os_file *file,
 static enum err file_count(const struct segment_index *ix, struct os_file *file, int64_t *count_out)
 {
     uint8_t entry[SEGMENT_INDEX_ENTRY_MAX];
-    int64_t size, low = 0, high;
+    struct search s;
+    int64_t size, count;
     enum err e = os_file_size(file, &size);
 
     if (e != E_OK)
         return e;
-    high = size / ix->entry_size;
-    if (high > 0) { /* almost always there are no zeroes */
-        e = file_entry(ix, file, high - 1, entry);
+    count = size / ix->entry_size;
+    s = search_init(count);
+    if (count > 0) { /* almost always there are no zeroes */
+        e = file_entry(ix, file, count - 1, entry);
         if (e != E_OK)
             return e;
         if (!entry_is_zero(ix, entry))
-            low = high;
+            s.low = count;
     }
-    while (low < high) {
-        int64_t middle = low + (high - low) / 2;
-
-        e = file_entry(ix, file, middle, entry);
+    while (search_next(&s)) {
+        e = file_entry(ix, file, s.at, entry);
         if (e != E_OK)
             return e;
-        if (entry_is_zero(ix, entry))
-            high = middle;
-        else
-            low = middle + 1;
+        search_tell(&s, !entry_is_zero(ix, entry));
     }
-    *count_out = low;
+    *count_out = s.at;
     return E_OK;
 }
 
@@ -204,23 +202,17 @@ enum err segment_index_get(const struct segment_index *ix, int64_t i,
 static int64_t find_in(const struct segment_index *ix, const uint8_t *entries, int64_t count,
                        int64_t key)
 {
-    int64_t low = 0, high = count;
+    struct search s = search_init(count);
 
-    while (low < high) {
-        int64_t middle = low + (high - low) / 2;
-
-        if (entry_key(ix, entries + (size_t)middle * ix->entry_size) <= key)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low - 1;
+    while (search_next(&s))
+        search_tell(&s, entry_key(ix, entries + (size_t)s.at * ix->entry_size) <= key);
+    return s.at - 1;
 }
 
 enum err segment_index_find(const struct segment_index *ix, int64_t key, int64_t *i_out)
 {
     uint8_t block[BLOCK_ENTRIES * SEGMENT_INDEX_ENTRY_MAX];
-    int64_t low = 0, high = ix->count;
+    struct search s = search_init(ix->count);
     size_t size, got;
     enum err e;
 
@@ -228,23 +220,18 @@ enum err segment_index_find(const struct segment_index *ix, int64_t key, int64_t
         *i_out = find_in(ix, ix->entries.at, ix->count, key);
         return E_OK;
     }
-    while (high - low > BLOCK_ENTRIES) { /* the answer is in [low - 1, high) */
-        int64_t middle = low + (high - low) / 2;
-
-        e = file_entry(ix, ix->file, middle, block);
+    while (search_next(&s) && s.high - s.low > BLOCK_ENTRIES) { /* the rest takes one read */
+        e = file_entry(ix, ix->file, s.at, block);
         if (e != E_OK)
             return e;
-        if (entry_key(ix, block) <= key)
-            low = middle + 1;
-        else
-            high = middle;
+        search_tell(&s, entry_key(ix, block) <= key);
     }
-    size = (size_t)(high - low) * ix->entry_size;
-    e = os_file_read(ix->file, low * ix->entry_size, block, size, &got);
+    size = (size_t)(s.high - s.low) * ix->entry_size;
+    e = os_file_read(ix->file, s.low * ix->entry_size, block, size, &got);
     if (e != E_OK)
         return e;
     if (got != size)
         return E_CORRUPT;
-    *i_out = low + find_in(ix, block, high - low, key);
+    *i_out = s.low + find_in(ix, block, s.high - s.low, key);
     return E_OK;
 }

@@ -1,5 +1,6 @@
 #include "storage/log_priv.h"
 
+#include "base/search.h"
 #include "os/dir.h"
 #include "os/file.h"
 #include "os/os.h"
@@ -17,17 +18,11 @@ int64_t log_segment_end(const struct log *log, size_t i)
 
 size_t log_segment_index(const struct log *log, int64_t offset)
 {
-    size_t low = 0, high = log_segment_count(log);
+    struct search s = search_init((int64_t)log_segment_count(log));
 
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-
-        if (log_segment_at(log, middle)->base_offset <= offset)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low == 0 ? 0 : low - 1;
+    while (search_next(&s))
+        search_tell(&s, log_segment_at(log, (size_t)s.at)->base_offset <= offset);
+    return s.at == 0 ? 0 : (size_t)s.at - 1;
 }
 
 void log_tell_time(struct log *log, int64_t wall_ms)

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/search.h"
 #include "record/take.h"
 
 enum {
@@ -41,17 +42,11 @@ void log_steps_clear(struct log_steps *s)
 static size_t find_batch(const struct log_steps *s, int64_t timestamp_ms)
 {
     const struct steps_batch *batches = s->batches.at;
-    size_t low = 0, high = s->batches.count;
+    struct search search = search_init((int64_t)s->batches.count);
 
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-
-        if (batches[middle].last_ms < timestamp_ms)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    while (search_next(&search))
+        search_tell(&search, batches[search.at].last_ms < timestamp_ms);
+    return (size_t)search.at;
 }
 
 /* The first step at or after a time; there is one. */
@@ -60,17 +55,11 @@ static const struct step *find_step(const struct log_steps *s, const struct step
 {
     const struct step *steps = s->steps.at;
     uint32_t after_ms = timestamp_ms <= b->first_ms ? 0 : (uint32_t)(timestamp_ms - b->first_ms);
-    uint32_t low = b->begin, high = b->end;
+    struct search search = search_init(b->end - b->begin);
 
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-
-        if (steps[middle].after_ms < after_ms)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return &steps[low];
+    while (search_next(&search))
+        search_tell(&search, steps[b->begin + search.at].after_ms < after_ms);
+    return &steps[b->begin + search.at];
 }
 
 bool log_steps_find(struct log_steps *s, struct frame_query *q)

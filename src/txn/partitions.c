@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "base/search.h"
 #include "base/sort.h"
 
 /*
@@ -58,33 +59,18 @@ static int32_t run_of(const struct pair *pairs, int32_t count, int32_t from)
 
 struct txn_part *txn_set_find(const struct txn_set *set, struct slice topic, int32_t index)
 {
-    struct txn_set_topic *found = NULL;
-    int32_t low = 0, high = set->topic_count;
+    struct search s = search_init(set->topic_count);
+    struct txn_set_topic *found;
 
-    while (low < high && found == NULL) {
-        int32_t middle = low + (high - low) / 2;
-        int order = slice_compare(set->topics[middle].name, topic);
-
-        if (order == 0)
-            found = &set->topics[middle];
-        else if (order < 0)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    low = 0;
-    high = found == NULL ? 0 : found->count;
-    while (low < high) {
-        int32_t middle = low + (high - low) / 2;
-
-        if (found->parts[middle].index == index)
-            return &found->parts[middle];
-        if (found->parts[middle].index < index)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return NULL;
+    while (search_next(&s))
+        search_tell(&s, slice_compare(set->topics[s.at].name, topic) < 0);
+    if (s.at == set->topic_count || !slice_equal(set->topics[s.at].name, topic))
+        return NULL;
+    found = &set->topics[s.at];
+    s = search_init(found->count);
+    while (search_next(&s))
+        search_tell(&s, found->parts[s.at].index < index);
+    return s.at < found->count && found->parts[s.at].index == index ? &found->parts[s.at] : NULL;
 }
 
 void txn_set_release(struct txn_set *set)

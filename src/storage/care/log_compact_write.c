@@ -1,5 +1,6 @@
 #include "storage/care/log_compact_priv.h"
 
+#include "base/search.h"
 #include "os/dir.h"
 #include "os/file.h"
 #include "record/rebuild.h"
@@ -31,25 +32,17 @@ static int64_t horizon_of(const struct batch_header *h)
 /* Is this what is known last of an active producer? Without it a restart would forget him. */
 static bool is_last_of_producer(const struct log_compact *job, const struct batch_header *h)
 {
-    size_t low = 0, high = job->producers.count;
+    const struct log_compact_producer *producers = job->producers.at;
+    struct search s = search_init((int64_t)job->producers.count);
     const struct log_compact_producer *p;
 
     if (!batch_has_producer(h))
         return false;
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-
-        p = vec_at(&job->producers, middle);
-        if (p->id < h->producer_id)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    if (low == job->producers.count)
+    while (search_next(&s))
+        search_tell(&s, producers[s.at].id < h->producer_id);
+    if ((size_t)s.at == job->producers.count || producers[s.at].id != h->producer_id)
         return false;
-    p = vec_at(&job->producers, low);
-    if (p->id != h->producer_id)
-        return false;
+    p = &producers[s.at];
     if (p->last_offset >= 0)
         return batch_last_offset(h) == p->last_offset;
     return batch_is_control(h) && h->producer_epoch == p->epoch;

@@ -1,3 +1,4 @@
+#include "base/search.h"
 #include "base/sort.h"
 
 #include "base/rng.h"
@@ -51,4 +52,25 @@ static void every_size_comes_out_in_order(void **state)
     }
 }
 
-TESTS(test_sort, cmocka_unit_test(every_size_comes_out_in_order));
+/* Items 0 0 2 2 4 4 ...: every key that is there, between two, before all and behind all. */
+static void a_search_ends_at_the_first_that_is_not_before(void **state)
+{
+    for (int64_t count = 0; count < 40; count++) {
+        for (int64_t key = -1; key <= count + 1; key++) {
+            struct search s = search_init(count);
+            int64_t first = 0, looks = 0;
+
+            while (first < count && first / 2 * 2 < key)
+                first++;
+            for (; search_next(&s); looks++) {
+                assert_in_range(s.at, 0, count - 1);
+                search_tell(&s, s.at / 2 * 2 < key);
+            }
+            assert_int_equal(s.at, first);
+            assert_in_range(looks, 0, 6);
+        }
+    }
+}
+
+TESTS(test_sort, cmocka_unit_test(a_search_ends_at_the_first_that_is_not_before),
+      cmocka_unit_test(every_size_comes_out_in_order));
