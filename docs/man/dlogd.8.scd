@@ -6,7 +6,7 @@ dlogd - the DistributedLog broker
 
 # SYNOPSIS
 
-*dlogd* [_FILE.properties_] [*--set* _name=value_]...++
+*dlogd* [*--kafka-env*] [_FILE.properties_] [*--set* _name=value_]...++
 *dlogd* *--check* _FILE.properties_ [*--set* _name=value_]...
 
 # DESCRIPTION
@@ -33,6 +33,11 @@ everything is synced. After a crash it recovers by itself at the next start.
 *--check* _FILE.properties_
 	Start nothing: say line by line what the file will do, in force, ignored, obsolete, a promise
 	that is not kept, or wrong. Kafka's own files are taken, too.
+
+*--kafka-env*
+	As the first argument: behave as Kafka's container images do. Read *KAFKA_NAME*, *KAFKA_CFG_NAME*
+	and *CLUSTER_ID* before *DLOG_NAME*; only warn of an unknown name, unless it sounds like a
+	protection; listen on every address; serve no gRPC unless asked to; print Kafka's ready lines.
 
 *--settings*
 	Print all settings with their defaults.

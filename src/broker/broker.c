@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "broker/advertise_priv.h"
 #include "broker/broker_priv.h"
 #include "broker/dispatch_priv.h"
 #include "broker/door_priv.h"
@@ -228,12 +229,6 @@ static enum err listener_bind(struct broker *b, const struct config_listener *at
     return E_OK;
 }
 
-static bool is_loopback(const char *host)
-{
-    return strncmp(host, "127.", 4) == 0 || strcmp(host, "::1") == 0 ||
-           strcmp(host, "localhost") == 0;
-}
-
 /* Does the listener of that name also stand at another loopback address? */
 static bool has_loopback_twin(const struct broker *b, const struct broker_listener *listener)
 {
@@ -241,7 +236,7 @@ static bool has_loopback_twin(const struct broker *b, const struct broker_listen
         const struct config_listener *other = &b->listeners[i].at;
 
         if (&b->listeners[i] != listener && strcmp(other->name, listener->at.name) == 0 &&
-            other->port == listener->at.port && is_loopback(other->host))
+            other->port == listener->at.port && config_host_is_loopback(other->host))
             return true;
     }
     return false;
@@ -259,22 +254,24 @@ static void advertised_fill(struct broker *b, const struct config_listener *name
     *out = listener->at;
     for (size_t i = 0; i < named_count; i++) {
         if (strcmp(named[i].name, listener->at.name) == 0) {
-            *out = named[i];
-            if (out->port == 0)
-                out->port = listener->at.port;
+            if (named[i].port != 0)
+                out->port = named[i].port;
+            if (named[i].host[0] == '\0')
+                break; /* only the port is given */
+            memcpy(out->host, named[i].host, sizeof(out->host));
             listener->is_advertised = true;
             return;
         }
     }
     if (config_host_is_any(listener->at.host)) {
         config_own_host(b->config, out->host);
-        if (strcmp(out->host, "localhost") != 0)
+        if (strcmp(out->host, "localhost") != 0 || !broker_expects_others(b->config))
             return;
         trace_event(b->trace, TRACE_WARN, TRACE_BROKER, "advertised_as_localhost",
                     TRACE_FIELDS(trace_text("listener", listener->at.name),
                                  trace_text("text", "clients on other machines are told to connect "
                                                     "to themselves: set advertised.listeners")));
-    } else if (is_loopback(listener->at.host) && has_loopback_twin(b, listener)) {
+    } else if (config_host_is_loopback(listener->at.host) && has_loopback_twin(b, listener)) {
         memcpy(out->host, "localhost", sizeof("localhost"));
     }
 }
@@ -284,7 +281,7 @@ static void exposure_warn(struct broker *b, const struct broker_listener *listen
 {
     const struct config_listener *at = &listener->at;
 
-    if (!is_loopback(at->host) && !tls_guard_knows_all(listener->guard))
+    if (!config_host_is_loopback(at->host) && !tls_guard_knows_all(listener->guard))
         trace_event(b->trace, TRACE_WARN, TRACE_BROKER, "listener_without_authentication",
                     TRACE_FIELDS(trace_text("listener", at->name), trace_text("host", at->host),
                                  trace_i64("port", at->port),
@@ -365,7 +362,7 @@ bool broker_endpoint(const struct broker *broker, const struct meta_broker *b,
     if (b->id == broker->node_id && through != NULL) {
         *endpoint_out = (struct meta_endpoint){
             .name = slice_of_text(through->advertised.name),
-            .host = slice_of_text(through->advertised.host),
+            .host = slice_of_text(session_host(session)),
             .port = through->advertised.port,
         };
         return true;

@@ -49,7 +49,8 @@ struct broker {
     int64_t connections_max;     /* max.connections */
     _Atomic int64_t connections; /* open ones, of all shards */
     struct broker_quotas *quotas;
-    struct broker_peers peers; /* shard 0's loop, by which connections are counted */
+    struct broker_peers peers;       /* shard 0's loop, by which connections are counted */
+    _Atomic unsigned origins_traced; /* advertise.c: a bit for each enum net_origin */
     _Atomic bool is_ready;
     _Atomic bool is_stopping;
     int64_t opened_ms;

@@ -1,4 +1,5 @@
 module_sources = files(
+  'advertise.c',
   'apis.c',
   'ask.c',
   'audit.c',

@@ -5,6 +5,7 @@
 #include "base/bytes.h"
 #include "base/mem.h"
 #include "base/reader.h"
+#include "broker/advertise_priv.h"
 #include "broker/broker_priv.h"
 #include "broker/dispatch_priv.h"
 #include "broker/request_priv.h"
@@ -393,6 +394,7 @@ void session_open(const struct accepted *accepted)
         shard_session_refused(shard, accepted->peer);
         return;
     }
+    broker_advertise(s);
     conn_expect(s->conn, FRAME_PREFIX_SIZE);
     shard_add_session(shard, s);
 }

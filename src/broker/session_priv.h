@@ -8,6 +8,7 @@
 #include "broker/quota_priv.h"
 #include "net/conn.h"
 #include "net/loop.h"
+#include "net/origin.h"
 #include "replica/early.h"
 
 struct accepted;
@@ -63,6 +64,8 @@ struct session {
     struct broker_quota_limits quota_limits;
     int64_t muted_until_ms; /* nothing is read from the client before that */
     struct loop_timer mute_timer;
+
+    char host[NET_ADDRESS_SIZE]; /* ours, for this client (advertise_priv.h); "": the listener's */
 };
 
 /* Takes the socket, also when it fails; `accepted` stays the caller's. */

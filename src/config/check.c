@@ -15,12 +15,10 @@ static enum err check_order(const struct config *c, enum config_id small, enum c
     return E_INVAL;
 }
 
-/* Why clients could not connect there; NULL: they might. */
+/* Why clients could not connect there; NULL: they might. An empty host is left to the broker. */
 static const char *host_fault(const char *host)
 {
-    if (host[0] == '\0')
-        return "has no host";
-    if (config_host_is_any(host))
+    if (host[0] != '\0' && config_host_is_any(host))
         return "is no address that clients can connect to: name this machine as they see it";
     return NULL;
 }
@@ -143,6 +141,19 @@ static enum err check_log_dirs(const struct config *c, struct report *report)
     return E_INVAL;
 }
 
+/* It is written into meta.properties as it is. */
+static enum err check_cluster_id(const struct config *c, struct report *report)
+{
+    static const char BASE64[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
+    const char *id = config_text(c, CONFIG_CLUSTER_ID);
+
+    if (id[strspn(id, BASE64)] == '\0')
+        return E_OK;
+    report_set(report, "setting cluster.id: only letters, digits, - and _ may be in it; are there "
+                       "quotes around it?");
+    return E_INVAL;
+}
+
 /* Who is not all by itself needs others. */
 static enum err check_roles(const struct config *c, struct report *report)
 {
@@ -176,7 +187,8 @@ enum err config_check(const struct config *c, struct report *report)
         {CONFIG_GROUP_CONSUMER_HEARTBEAT_MS, CONFIG_GROUP_CONSUMER_SESSION_MS},
     };
     static enum err (*const CHECKS[])(const struct config *c, struct report *report) = {
-        check_listeners, check_between, check_advertised, check_log_dirs, check_roles};
+        check_listeners, check_between, check_advertised,
+        check_log_dirs,  check_roles,   check_cluster_id};
 
     for (size_t i = 0; i < sizeof(ORDERED) / sizeof(ORDERED[0]); i++) {
         enum err e = check_order(c, ORDERED[i][0], ORDERED[i][1], report);

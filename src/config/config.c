@@ -9,6 +9,7 @@
 #include "base/parse.h"
 #include "config/config_priv.h"
 #include "config/encoding.h"
+#include "config/kafka_env.h"
 #include "config/listener.h"
 #include "config/notes.h"
 #include "config/properties.h"
@@ -28,6 +29,7 @@ struct config {
     struct setting settings[CONFIG_TOPIC_FIRST];
     struct config_scoped scoped;
     struct config_notes notes;
+    bool is_tolerant; /* of unknown names */
 };
 
 /*
@@ -208,9 +210,12 @@ enum err config_refuse_name(struct slice name, enum config_scope scope, struct r
 static enum err set_unused(struct config *c, struct slice name, struct slice value,
                            enum config_source source, struct report *report)
 {
+    static const struct config_unused UNKNOWN = {.use = CONFIG_UNKNOWN};
     const struct config_unused *unused = config_unused_find(name, CONFIG_BROKER);
     bool is_client = source >= CONFIG_SOURCE_DYNAMIC_DEFAULT;
 
+    if (unused == NULL && !is_client && c->is_tolerant && !config_sounds_protective(name))
+        unused = &UNKNOWN;
     if (name.size == 0 || name.size > NAME_SIZE_MAX || (unused == NULL && !is_client))
         return config_refuse_name(name, CONFIG_BROKER, report);
     if (is_client)
@@ -218,6 +223,24 @@ static enum err set_unused(struct config *c, struct slice name, struct slice val
     if (unused->use == CONFIG_PROMISES && !config_unused_promises(unused, value))
         return E_OK;
     return config_notes_add(&c->notes, unused, name);
+}
+
+void config_tolerate_unknown(struct config *c)
+{
+    c->is_tolerant = true;
+}
+
+/* As config_set, for names that only dlogd reads: there an unknown one is always a mistake. */
+static enum err set_strictly(struct config *c, struct slice name, struct slice value,
+                             enum config_source source, struct report *report)
+{
+    bool was_tolerant = c->is_tolerant;
+    enum err e;
+
+    c->is_tolerant = false;
+    e = config_set(c, name, value, source, report);
+    c->is_tolerant = was_tolerant;
+    return e;
 }
 
 enum err config_set(struct config *c, struct slice name, struct slice value,
@@ -381,7 +404,7 @@ enum err config_set_env(struct config *c, struct slice entry, struct report *rep
     if (name.size > sizeof(bytes))
         e = config_refuse_name(name, CONFIG_BROKER, report);
     else
-        e = config_set(c, env_name(name, bytes), value, CONFIG_SOURCE_ENV, report);
+        e = set_strictly(c, env_name(name, bytes), value, CONFIG_SOURCE_ENV, report);
     if (e != E_OK)
         report_append(report, " (from environment %s)", shown);
     return e;
@@ -397,7 +420,7 @@ enum err config_set_argument(struct config *c, struct slice text, struct report 
         report_set(report, "--set wants name=value");
         return E_INVAL;
     }
-    e = config_set(c, config_trim(name), value, CONFIG_SOURCE_ARGUMENT, report);
+    e = set_strictly(c, config_trim(name), value, CONFIG_SOURCE_ARGUMENT, report);
     if (e != E_OK)
         report_append(report, " (from --set)");
     return e;

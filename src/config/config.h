@@ -89,6 +89,12 @@ NODISCARD enum err config_copy(const struct config *c, struct config **copy_out)
 NODISCARD enum err config_set(struct config *c, struct slice name, struct slice value,
                               enum config_source source, struct report *report);
 
+/*
+ * From now on an unknown name is only told by config_warning, as Kafka does. It stays an error in a
+ * DLOG_ variable, after --set, and if it sounds like a protection (config/kafka_env.h).
+ */
+void config_tolerate_unknown(struct config *c);
+
 /* Take the value of one source back. Unknown and unused names: nothing happens. */
 void config_unset(struct config *c, struct slice name, enum config_source source);
 

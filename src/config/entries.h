@@ -23,6 +23,9 @@
 X(NODE_ID, "node.id", CONFIG_INT, "-1", -1, INT32_MAX, NULL, CONFIG_B, \
   "Number of this node; -1: that of meta.properties, else 1 alone and the next free one when " \
   "joining.") \
+X(CLUSTER_ID, "cluster.id", CONFIG_STRING, "", 0, 0, NULL, CONFIG_B, \
+  "Id of the cluster; the node refuses the data and the nodes of another. Empty: that of " \
+  "meta.properties, else of the cluster that it joins, else a new one.") \
 X(PROCESS_ROLES, "process.roles", CONFIG_LIST, "broker,controller", 1, 2, "broker|controller", \
   CONFIG_B, \
   "broker: has partitions and serves clients; controller: may vote, and write the " \
@@ -102,8 +105,9 @@ X(LISTENER_PROTOCOLS, "listener.security.protocol.map", CONFIG_LIST, "", 0, 0, N
   "here is called as what it speaks.") \
 X(ADVERTISED_LISTENERS, "advertised.listeners", CONFIG_LISTENER_LIST, NULL, 0, 0, NULL, \
   CONFIG_B, \
-  "What clients are told to connect to; unset: the listeners. One on every address is told as " \
-  "this node is in controller.quorum.voters, else as localhost.") \
+  "What clients are told to connect to; unset, or without a host: the listeners. For one on " \
+  "every address that is this node's host in controller.quorum.voters; else a single broker " \
+  "names an address that the client can reach, and a broker of a cluster names localhost.") \
 X(HTTP_LISTENERS, "http.listeners", CONFIG_LISTENER_LIST, "127.0.0.1:9644,[::1]:9644", 0, 0, \
   NULL, CONFIG_B, \
   "Where HTTP is served (metrics, health): host:port, or https://host:port with TLS; empty: " \

@@ -131,6 +131,12 @@ enum err config_listeners_parse(const char *text, struct config_listener *listen
     return E_OK;
 }
 
+bool config_host_is_loopback(const char *host)
+{
+    return strncmp(host, "127.", 4) == 0 || strcmp(host, "::1") == 0 ||
+           strcmp(host, "localhost") == 0;
+}
+
 bool config_host_is_any(const char *host)
 {
     return host[0] == '\0' || strcmp(host, "0.0.0.0") == 0 || strcmp(host, "::") == 0;

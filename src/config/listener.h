@@ -55,6 +55,9 @@ enum config_protocol config_listener_protocol(const struct config *config, const
 /* Every address of the machine, to which nobody can connect? "", "0.0.0.0" or "::". */
 bool config_host_is_any(const char *host);
 
+/* "localhost", or an address that only this machine reaches? */
+bool config_host_is_loopback(const char *host);
+
 /*
  * The host that others are told of a listener on every address: this node's in
  * controller.quorum.voters, or else localhost, which is right on this machine only.

@@ -3,6 +3,7 @@ module_sources = files(
   'config.c',
   'encoding.c',
   'explain.c',
+  'kafka_env.c',
   'list.c',
   'listener.c',
   'notes.c',

@@ -9,6 +9,7 @@ static const char *const STARTS[] = {
     [CONFIG_TUNES] = "known to Kafka and not used here: ",
     [CONFIG_GONE] = "obsolete, and not used here: ",
     [CONFIG_PROMISES] = "not kept here: ",
+    [CONFIG_UNKNOWN] = "unknown, and not used: ",
 };
 
 void config_notes_init(struct config_notes *notes)

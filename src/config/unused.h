@@ -13,6 +13,7 @@ enum config_use {
     CONFIG_TUNES,    /* only Kafka itself, or means nothing while another unused one is off */
     CONFIG_GONE,     /* from Kafka, too */
     CONFIG_PROMISES, /* data, safety or limits, which dlogd does not give */
+    CONFIG_UNKNOWN,  /* to Kafka, too; an error unless config_tolerate_unknown */
     CONFIG_USE_COUNT,
 };
 

@@ -7,6 +7,7 @@
 #include "base/mem.h"
 #include "config/config.h"
 #include "config/explain.h"
+#include "config/kafka_env.h"
 #include "config/reference.h"
 #include "main/node.h"
 #include "os/dir.h"
@@ -16,7 +17,7 @@
 #include "trace/trace.h"
 
 /*
- * dlogd [FILE.properties] [--set name=value]...
+ * dlogd [--kafka-env] [FILE.properties] [--set name=value]...
  * dlogd --check FILE.properties [--set name=value]...
  *
  * Exit codes: 0 done, 1 failed, 2 usage or a bad setting.
@@ -24,14 +25,20 @@
 enum { EXIT_DONE = 0, EXIT_FAILED = 1, EXIT_USAGE = 2, TEXT_MAX = 256 * 1024 };
 
 static const char USAGE[] =
-    "usage: dlogd [FILE.properties] [--set name=value]...\n"
+    "usage: dlogd [--kafka-env] [FILE.properties] [--set name=value]...\n"
     "       dlogd --check FILE.properties [--set name=value]...\n"
     "       dlogd --help | --settings | --version\n"
     "\n"
     "Starts a DistributedLog broker; needs no configuration. Settings come from the\n"
     "file, then from the environment (DLOG_LOG_RETENTION_MS is log.retention.ms),\n"
     "then from --set. --settings lists all of them. --check starts nothing: it says\n"
-    "what each line of the file will do, and ends with 2 if dlogd would not start.\n";
+    "what each line of the file will do, and ends with 2 if dlogd would not start.\n"
+    "--kafka-env also reads the KAFKA_ variables of Kafka's container images, and\n"
+    "listens on every address as they do.\n";
+
+/* What Testcontainers and Quarkus wait for in the output of Kafka. Each counts one such line. */
+static const char KAFKA_READY[] = "[KafkaServer id=%d] started; Kafka Server started; Kafka broker "
+                                  "started; Transitioning from RECOVERY to RUNNING\n";
 
 static void say(int stream, const char *text)
 {
@@ -54,6 +61,7 @@ struct program {
     char **envp;
     const char *notify_path; /* of the service manager; NULL: none */
     bool is_check;           /* --check */
+    bool is_kafka_env;       /* --kafka-env */
     int trace_stream;
 };
 
@@ -100,7 +108,8 @@ static enum err arguments_load(const struct program *program, struct config *con
     enum err e = E_OK;
 
     *file_out = NULL;
-    for (int i = program->is_check ? 2 : 1; e == E_OK && argv[i] != NULL; i++) {
+    for (int i = program->is_check || program->is_kafka_env ? 2 : 1; e == E_OK && argv[i] != NULL;
+         i++) {
         if (strcmp(argv[i], "--set") == 0) {
             e = config_set_argument(config, slice_of_text(argv[i + 1] == NULL ? "" : argv[++i]),
                                     report);
@@ -113,6 +122,8 @@ static enum err arguments_load(const struct program *program, struct config *con
             *file_out = argv[i];
         }
     }
+    if (e == E_OK && program->is_kafka_env)
+        e = config_set_kafka_env(config, envp, report);
     for (size_t i = 0; e == E_OK && envp[i] != NULL; i++)
         e = config_set_env(config, slice_of_text(envp[i]), report);
     return e;
@@ -131,6 +142,8 @@ static enum err settings_load(const struct program *program, struct config *conf
         e = file_read(program->os, file, &text, report);
     if (e == E_OK && file != NULL)
         e = config_parse_properties(config, buf_slice(&text), file, report);
+    if (e == E_OK && program->is_kafka_env)
+        e = config_complete_as_kafka(config, report);
     if (e == E_OK)
         e = config_check(config, report);
     buf_release(&text);
@@ -154,11 +167,15 @@ static void on_ready(void *ctx, struct node *node)
     const struct program *program = ctx;
     char client[NODE_DATA_PATH_SIZE];
     struct buf text;
+    enum err e;
 
     os_notify(program->notify_path, slice_of_text("READY=1"));
     client_name(program->argv[0], client, sizeof(client));
     buf_init(&text, TEXT_MAX);
-    if (node_describe(node, client, &text) == E_OK)
+    e = node_describe(node, client, &text);
+    if (e == E_OK && program->is_kafka_env)
+        e = buf_printf(&text, KAFKA_READY, (int)node_id(node));
+    if (e == E_OK)
         os_print(OS_STDOUT, buf_slice(&text));
     buf_release(&text);
 }
@@ -350,6 +367,7 @@ static void settings_warn(const struct config *config, struct trace *trace)
     const char *ignored = config_warning(config, CONFIG_TUNES);
     const char *obsolete = config_warning(config, CONFIG_GONE);
     const char *not_kept = config_warning(config, CONFIG_PROMISES);
+    const char *unknown = config_warning(config, CONFIG_UNKNOWN);
 
     if (ignored[0] != '\0')
         trace_event(trace, TRACE_WARN, TRACE_CONFIG, "settings_ignored",
@@ -360,6 +378,9 @@ static void settings_warn(const struct config *config, struct trace *trace)
     if (not_kept[0] != '\0')
         trace_event(trace, TRACE_WARN, TRACE_CONFIG, "settings_not_kept",
                     TRACE_FIELDS(trace_text("text", not_kept)));
+    if (unknown[0] != '\0')
+        trace_event(trace, TRACE_WARN, TRACE_CONFIG, "settings_unknown",
+                    TRACE_FIELDS(trace_text("text", unknown)));
 }
 
 static int start(struct program *program)
@@ -412,6 +433,7 @@ int main(int argc, char **argv, char **envp)
         return fail("cannot start: out of memory", EXIT_FAILED);
     program.notify_path = env_find(envp, "NOTIFY_SOCKET");
     program.is_check = argc > 1 && strcmp(argv[1], "--check") == 0;
+    program.is_kafka_env = argc > 1 && strcmp(argv[1], "--kafka-env") == 0;
     code = program.is_check ? check(&program) : start(&program);
     os_close(program.os);
     return code;

@@ -166,6 +166,7 @@ static bool must_stop(const struct node *n)
 static enum err meet(struct node *n, struct controller_options *options,
                      struct controller_meeting *meeting, struct report *report)
 {
+    const char *wanted = config_text(n->config, CONFIG_CLUSTER_ID);
     int64_t said_ms = INT64_MIN;
     enum err e;
 
@@ -177,6 +178,13 @@ static enum err meet(struct node *n, struct controller_options *options,
         }
     }
     if (e == E_OK && meeting->next_id >= 0) {
+        if (wanted[0] != '\0' && strcmp(wanted, meeting->cluster_id) != 0) {
+            report_set(report,
+                       "setting cluster.id is %s, but controller.quorum.bootstrap.servers "
+                       "leads to cluster %s",
+                       wanted, meeting->cluster_id);
+            return E_INVAL;
+        }
         options->cluster_id = slice_of_text(meeting->cluster_id);
         options->is_new = options->node_id < 0;
         options->node_id = options->is_new ? meeting->next_id : options->node_id;
@@ -229,6 +237,7 @@ static enum err cluster_open(struct node *n, struct report *report)
         .trace = n->trace,
         .roots = n->roots,
         .node_id = (int32_t)config_i64(n->config, CONFIG_NODE_ID),
+        .cluster_id = slice_of_text(config_text(n->config, CONFIG_CLUSTER_ID)),
         .endpoints = endpoints,
         .rack = slice_of_text(config_text(n->config, CONFIG_BROKER_RACK)),
         .default_partitions = (int32_t)config_i64(n->config, CONFIG_NUM_PARTITIONS),
@@ -508,6 +517,11 @@ void node_close(struct node *n)
     loop_close(n->controller_loop);
     tls_guards_close(n->guards);
     mem_free(n);
+}
+
+int32_t node_id(const struct node *n)
+{
+    return controller_node_id(n->controller);
 }
 
 /* What a client has to be told to speak TLS; "" when it need not. */

@@ -63,3 +63,6 @@ void node_close(struct node *node);
 /* A few lines for a person: what runs where, and what to type next; `client` is how to call dlog.
  */
 NODISCARD enum err node_describe(const struct node *node, const char *client, struct buf *text_out);
+
+/* node.id, also where the node chose it. */
+int32_t node_id(const struct node *node);

@@ -6,5 +6,6 @@ module_sources = files(
   'conn_send.c',
   'listener.c',
   'loop.c',
+  'origin.c',
   'socket.c',
 )

@@ -2,7 +2,7 @@
 # Each is always built as replay_<name>, which runs given files (or, without any, a fixed walk of
 # pseudo-random inputs) as an ordinary test, and as fuzz_<name> when the compiler has libFuzzer.
 fuzz_targets = []
-fuzz_inputs = {'backup': '300', 'group': '3000', 'index': '3000', 'log': '300', 'properties': '1000',
+fuzz_inputs = {'backup': '300', 'group': '3000', 'index': '3000', 'kafka_env': '1000', 'log': '300', 'properties': '1000',
                'request': '100'}   # pseudo-random ones, where 20,000 take long
 if 'wire' in module_deps and is_variable('wire_messages')
   fuzz_targets += {'name': 'wire', 'deps': [module_deps['wire'], wire_messages]}
@@ -26,7 +26,7 @@ endif
 if 'regex' in module_deps
   fuzz_targets += {'name': 'regex', 'deps': [module_deps['regex']]}
 endif
-foreach name : ['listener', 'properties']
+foreach name : ['kafka_env', 'listener', 'properties']
   if 'config' in module_deps
     fuzz_targets += {'name': name, 'deps': [module_deps['config']]}
   endif

@@ -1,4 +1,5 @@
 #include "net/conn.h"
+#include "net/origin.h"
 
 #include <assert.h>
 #include <string.h>
@@ -537,6 +538,12 @@ void conn_close_when_sent(struct conn *conn)
 const char *conn_principal(const struct conn *conn)
 {
     return "User:ANONYMOUS";
+}
+
+/* Simulated nodes have no routes, and listen on one address each. */
+void conn_arrival(const struct conn *conn, struct net_arrival *arrival_out)
+{
+    *arrival_out = (struct net_arrival){.origin = NET_FROM_SELF};
 }
 
 const char *conn_peer(const struct conn *conn)

@@ -356,7 +356,7 @@ static void contradictions_are_found(void **state)
     assert_string_equal(r.text,
                         "setting advertised.listeners: SSL://h:1 has no listener of that name");
     set(c, "advertised.listeners", "PLAINTEXT://:1", CONFIG_SOURCE_FILE);
-    assert_int_equal(config_check(c, &r), E_INVAL);
+    assert_int_equal(config_check(c, &r), E_OK);
     set(c, "advertised.listeners", "PLAINTEXT://h:1", CONFIG_SOURCE_FILE);
     assert_int_equal(config_check(c, &r), E_OK);
     config_free(c);
