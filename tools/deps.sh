@@ -17,11 +17,13 @@ packages[test]="clang=clang clang-format=clang-format kcat=kcat python3-confluen
 packages[lint]="clang-tidy=clang-tidy cppcheck=cppcheck shellcheck=shellcheck pyflakes3=pyflakes3 mypy=mypy
     clang-format=clang-format clang=clang gcovr=gcovr"
 packages[compat]="javac=default-jdk-headless mvn=maven npm=npm python3-venv kcat=kcat
-    python3-confluent-kafka"
+    python3-confluent-kafka ip=iproute2 netcat-openbsd"
+packages[image]="netcat-openbsd"
 packages[bench]="libprotobuf-c-dev protobuf-c-compiler librocksdb-dev liblmdb-dev libsqlite3-dev libhiredis-dev redis-server=redis-server"
 packages[power]="user-mode-linux e2fsprogs xfsprogs btrfs-progs iproute2 python3-confluent-kafka"
 packages[watch]="prometheus=prometheus"
 packages[deb]="dpkg-dev fakeroot=fakeroot debootstrap=debootstrap"
+why[image]="nc, which health checks call in the image that stands in for Kafka's"
 why[watch]="what watches the brokers"
 why[power]="the virtual machine, file systems and Kafka client of make power-cuts"
 why[deb]="to build the Debian package and to try it"

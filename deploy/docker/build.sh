@@ -5,6 +5,8 @@
 set -euo pipefail
 
 image=$1 build=${2-}
+# shellcheck source=deploy/docker/program.sh
+. "$(dirname "$0")/program.sh"
 if [ -z "$build" ]; then
     build=$(mktemp -d)
     trap 'rm -rf "$build"' EXIT
@@ -14,11 +16,8 @@ fi
 
 mkdir -p "$image"/{usr/bin,etc,data}
 for program in dlogd dlog; do
-    install -s "$build/$program" "$image/usr/bin/"
-    # "libz.so.1 => /lib/x86_64-linux-gnu/libz.so.1 (0x...)", and the loader without an arrow
-    ldd "$build/$program" | awk '$2 == "=>" {print $3} $1 ~ /^\// {print $1}' | while read -r library; do
-        install -D "$(readlink -f "$library")" "$image$library"
-    done
+    program_install "$build/$program" "$image"
+    strip "$image/usr/bin/$program"
 done
 echo 'dlog:x:65532:65532::/data:/none' >"$image/etc/passwd"
 echo 'hosts: files dns' >"$image/etc/nsswitch.conf"
