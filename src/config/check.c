@@ -147,7 +147,9 @@ static enum err check_cluster_id(const struct config *c, struct report *report)
     static const char BASE64[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
     const char *id = config_text(c, CONFIG_CLUSTER_ID);
 
-    if (id[strspn(id, BASE64)] == '\0')
+    while (*id != '\0' && strchr(BASE64, *id) != NULL)
+        id++;
+    if (*id == '\0')
         return E_OK;
     report_set(report, "setting cluster.id: only letters, digits, - and _ may be in it; are there "
                        "quotes around it?");

@@ -143,7 +143,7 @@ static enum err zookeeper_check(const struct config *c, char *const *envp, struc
     for (size_t i = 0; envp[i] != NULL; i++) {
         if ((!begins(envp[i], "KAFKA_ZOOKEEPER_CONNECT=") &&
              !begins(envp[i], "KAFKA_CFG_ZOOKEEPER_CONNECT=")) ||
-            strstr(envp[i], "=localhost:") != NULL)
+            contains(slice_of_text(envp[i]), "=localhost:"))
             continue;
         report_set(report,
                    "broker %s would not find the others: dlogd does not use ZooKeeper. Give every "
