@@ -293,7 +293,9 @@ DLOG_MUST_CHECK int dlog_env_open(const char *path, const struct dlog_env_option
 /*
  * Stop the flusher and give the lock back. `env` is gone then. NULL is fine.
  *
- *   DLOG_E_BUSY  a log is open; nothing happened
+ *   DLOG_E_BUSY  a log is open, and `env` is still valid. When the last log is closed the flusher
+ *                stops and the lock is given back all the same; calling this again then frees the
+ *                few bytes that are left, and any other call on `env` takes the lock again
  */
 int dlog_env_close(struct dlog_env *env);
 
@@ -385,6 +387,7 @@ struct dlog_options {
     int64_t retention_ms;    /* drop segments all of whose records are older; -1: never */
     int64_t retention_bytes; /* drop the oldest segments while the others have so much; -1 */
     bool preallocate;        /* write zeroes ahead: a sync costs half; twice the log, up to 4 MiB */
+    int64_t pack_bytes; /* merge small batches of a slow writer to this size; 16,384; 0: never */
 };
 
 /* Set the defaults; `size` is sizeof(struct dlog_options). */
@@ -640,7 +643,15 @@ struct dlog_stats {
  *
  *   DLOG_E_INVAL  size is not set
  */
+#ifndef __cplusplus
 DLOG_MUST_CHECK int dlog_stats(struct dlog *log, struct dlog_stats *stats_out);
+#else /* a function would hide the structure of its name: `dlog_stats s;` works like this */
+namespace dlog_function
+{
+DLOG_MUST_CHECK int dlog_stats(struct dlog *log, struct ::dlog_stats *stats_out);
+}
+#define dlog_stats(log, stats_out) dlog_function::dlog_stats(log, stats_out)
+#endif
 
 /* ---- care ---- */
 

@@ -1,7 +1,5 @@
 #include "embed/embed_priv.h"
 
-#include "os/os.h"
-
 /* Questions about a log, and what keeps it in shape. */
 
 int64_t dlog_start_offset(struct dlog *log)
@@ -80,7 +78,7 @@ int dlog_trim(struct dlog *log, int64_t offset)
     if (e == E_OK)
         e = log_delete_before(log->engine, offset);
     if (e == E_OK) /* the files go now, not in a minute */
-        e = log_maintain(log->engine, log_end_offset(log->engine), os_wall_ms(log->env->os));
+        e = embed_retain(log);
     embed_settle(log);
     embed_leave(log);
     return embed_err(e);

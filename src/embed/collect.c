@@ -230,6 +230,7 @@ static enum err write_sealed(struct dlog *log)
     buf_clear(&log->sealed);
     give_memory_back(&log->sealed, log->options.batch_bytes);
     give_memory_back(&log->builder.bytes, log->options.batch_bytes);
+    embed_retain_written(log, appended.max_timestamp);
     return E_OK;
 }
 

@@ -13,6 +13,7 @@
 #include "dlog.h"
 #include "os/sync.h"
 #include "record/builder.h"
+#include "storage/care/log_pack.h"
 #include "storage/log.h"
 #include "storage/log_guard.h"
 
@@ -28,6 +29,7 @@ struct os_thread;
  *
  * Locks, in the order in which they are taken:
  *
+ *   dlog_env.life  whether the root is open; never held together with a log's lock
  *   dlog.lock      one log: its engine, what is collected, who waits. Not held during a sync.
  *   dlog_env.lock  the list of logs and the flusher's timetable; a leaf
  *
@@ -40,6 +42,12 @@ struct dlog_env {
     struct os_lock *outer_lock; /* dlog_open_dir inside of another root: the lock of that */
     struct os_fork_mark *mark;
     atomic_int refs; /* the handle's and one a log: `mark` lives as long */
+
+    /* dlog_env_close() came too early: the root is closed after its last user. See env.c. */
+    struct os_mutex life;
+    int users; /* open logs and running calls; guarded by life, as the next */
+    bool wants_close;
+    char *path; /* absolute, to open the root again */
 
     dlog_trace_fn *trace;
     void *trace_ctx;
@@ -80,6 +88,16 @@ struct embed_ticket {
     dlog_appended_fn *done; /* NULL: a thread waits at `cond` */
     void *ctx;
     struct os_cond cond;
+};
+
+/* pack.c */
+struct embed_packer {
+    struct log_pack place;
+    struct log_compact *job; /* NULL: none */
+    bool is_running;         /* the flusher works on it, without the lock */
+    int64_t due_ms;          /* of the next step, by os_mono_ms; INT64_MAX: none */
+    int64_t looked_ms;       /* when the writer's pace was last measured */
+    int64_t looked_bytes;    /* written until then */
 };
 
 struct dlog {
@@ -128,6 +146,9 @@ struct dlog {
     int long_calls;  /* verifying, compacting */
     bool is_leading; /* some thread syncs */
     struct log_compact *compaction;
+    int64_t retain_bytes; /* retention left the log too large: the size at which it tries again */
+    bool has_told_time;   /* the trace has heard of an implausible timestamp */
+    struct embed_packer packer;
     int files;     /* descriptors, as env counts them */
     bool was_used; /* since files.c looked for a log that can do without */
 
@@ -190,6 +211,10 @@ bool embed_is_forked(const struct dlog_env *env);
 void embed_env_ref(struct dlog_env *env);
 void embed_env_unref(struct dlog_env *env);
 
+/* Around each use of the root, and from dlog_open() to dlog_close(). Errors of dlog_env_open. */
+NODISCARD enum err embed_env_enter(struct dlog_env *env, struct report *report);
+void embed_env_leave(struct dlog_env *env);
+
 /* dlog_env_open() for a single log: what a root needs of others is left out. */
 NODISCARD enum err embed_env_open_dir(const char *dir, const struct dlog_options *options,
                                       struct dlog_env **env_out, struct report *report);
@@ -246,6 +271,25 @@ void embed_disk_look(struct dlog *log);
  * meanwhile. DLOG_E_CLOSED: the log was closed.
  */
 int embed_disk_pause(struct dlog *log);
+
+/* ---- retention.c: with log->lock ---- */
+
+/* Run retention and the engine's other background work now, and trace what it dropped. */
+NODISCARD enum err embed_retain(struct dlog *log);
+
+/* After a write of records whose largest timestamp is this. */
+void embed_retain_written(struct dlog *log, int64_t max_timestamp);
+
+/* ---- pack.c: with log->lock ---- */
+
+/* Now and then: if the writer has been slow, packing becomes due. */
+void embed_pack_look(struct dlog *log, int64_t now_ms);
+
+/* For the flusher, when it is due: a short step, for which the lock is given back. */
+void embed_pack_step(struct dlog *log);
+
+/* Give up what is being packed. May give the lock back while it waits for a step to end. */
+void embed_pack_stop(struct dlog *log);
 
 /* ---- flusher.c ---- */
 

@@ -9,9 +9,15 @@
 #include "os/os.h"
 #include "os/thread.h"
 
+/*
+ * An environment, and the calls on its root as a whole.
+ *
+ * dlog_env_close() with a log open is DLOG_E_BUSY, and the handle stays valid. A C++ destructor
+ * cannot act on that, so the root is also closed after its last user, which frees the lock and
+ * ends the flusher. A program that goes on with the handle gets the root opened again.
+ */
 static const char LOCK_NAME[] = ".lock";
 enum {
-    PATH_SIZE_MAX = 4096,
     DELETE_TOGETHER = 1024 /* logs that share a sync: what is kept of each meanwhile has an end */
 };
 
@@ -54,6 +60,7 @@ static struct dlog_env *env_new(const struct dlog_env_options *options)
         .reserve_bytes = options->disk_reserve_bytes,
     };
     atomic_init(&env->disk_level, LOG_DISK_OK);
+    os_mutex_init(&env->life);
     os_mutex_init(&env->lock);
     os_cond_init(&env->wake);
     os_cond_init(&env->left);
@@ -63,27 +70,37 @@ static struct dlog_env *env_new(const struct dlog_env_options *options)
     return env;
 }
 
-void embed_env_close(struct dlog_env *env)
+static void close_root(struct dlog_env *env)
 {
-    if (env == NULL)
-        return;
     if (env->flusher != NULL) {
         os_mutex_lock(&env->lock);
         env->is_closing = true;
         os_cond_signal(&env->wake);
         os_mutex_unlock(&env->lock);
         os_thread_join(env->flusher);
+        env->flusher = NULL;
+        env->is_closing = false;
     }
     embed_finish_closed(env, SIZE_MAX);
+    log_root_close(env->root);
+    env->root = NULL;
+}
+
+void embed_env_close(struct dlog_env *env)
+{
+    if (env == NULL)
+        return;
+    close_root(env);
+    mem_free(env->path);
     map_slice_release(&env->closed);
     map_slice_release(&env->closing);
     map_slice_release(&env->names);
-    log_root_close(env->root);
     os_lock_release(env->outer_lock);
     os_close(env->os);
     os_cond_release(&env->wake);
     os_cond_release(&env->left);
     os_mutex_release(&env->lock);
+    os_mutex_release(&env->life);
     embed_env_unref(env);
 }
 
@@ -91,7 +108,7 @@ void embed_env_close(struct dlog_env *env)
 static enum err open_root(struct dlog_env *env, const char *path, bool must_exist,
                           struct report *report)
 {
-    enum err e = os_open(&env->os);
+    enum err e = env->os == NULL ? os_open(&env->os) : E_OK;
     struct os_dir *dir;
 
     if (e != E_OK)
@@ -105,6 +122,11 @@ static enum err open_root(struct dlog_env *env, const char *path, bool must_exis
         os_dir_close(dir);
     }
     e = log_root_open(env->os, path, &env->root, report);
+    if (e == E_BUSY)
+        report_set(report,
+                   "log directory %s is open in another process, or in this one through an "
+                   "environment or log that was not closed: it holds the lock on %s/%s",
+                   path, path, LOCK_NAME);
     if (e == E_OK) {
         embed_disk_guard(env);
         embed_files_init(env);
@@ -125,6 +147,47 @@ static enum err start(struct dlog_env *env, struct report *report)
     if (e != E_OK)
         report_set(report, "start the flusher thread: %s", err_text(e));
     return e;
+}
+
+static enum err keep_path(struct dlog_env *env, const char *path)
+{
+    char resolved[OS_PATH_SIZE];
+    const char *kept = os_path_resolve(path, resolved) == E_OK ? resolved : path;
+    size_t size = strlen(kept) + 1;
+
+    env->path = mem_alloc(size);
+    if (env->path == NULL)
+        return E_NOMEM;
+    memcpy(env->path, kept, size);
+    return E_OK;
+}
+
+enum err embed_env_enter(struct dlog_env *env, struct report *report)
+{
+    enum err e = E_OK;
+
+    os_mutex_lock(&env->life);
+    if (env->root == NULL) {
+        e = open_root(env, env->path, true, report);
+        if (e == E_OK)
+            e = start(env, report);
+        if (e != E_OK)
+            close_root(env);
+    }
+    if (e == E_OK) {
+        env->users++;
+        env->wants_close = false;
+    }
+    os_mutex_unlock(&env->life);
+    return e;
+}
+
+void embed_env_leave(struct dlog_env *env)
+{
+    os_mutex_lock(&env->life);
+    if (--env->users == 0 && env->wants_close)
+        close_root(env);
+    os_mutex_unlock(&env->life);
 }
 
 int dlog_env_open(const char *path, const struct dlog_env_options *options,
@@ -148,6 +211,8 @@ int dlog_env_open(const char *path, const struct dlog_env_options *options,
             report_set(&report, "look into %s: %s", path, err_text(e));
     }
     if (e == E_OK)
+        e = keep_path(env, path);
+    if (e == E_OK)
         e = start(env, &report);
     if (e != E_OK) {
         embed_env_close(env);
@@ -163,7 +228,7 @@ int dlog_env_open(const char *path, const struct dlog_env_options *options,
  */
 static enum err lock_outer(struct dlog_env *env, const char *path, struct report *report)
 {
-    char above[PATH_SIZE_MAX];
+    char above[OS_PATH_SIZE];
     struct os_file *file;
     struct os_dir *dir;
     enum err e;
@@ -215,9 +280,15 @@ int dlog_env_close(struct dlog_env *env)
         return DLOG_OK;
     if (embed_is_forked(env))
         return DLOG_E_FORKED;
-    os_mutex_lock(&env->lock);
-    is_used = env->names.count > 0;
-    os_mutex_unlock(&env->lock);
+    os_mutex_lock(&env->life);
+    is_used = env->users > 0;
+    env->wants_close = is_used;
+    if (is_used)
+        embed_trace(env, DLOG_LEVEL_WARN,
+                    "dlog_env_close of %s: a log is still open; close the logs first. The "
+                    "directory is unlocked when the last one is closed",
+                    env->path);
+    os_mutex_unlock(&env->life);
     if (is_used)
         return DLOG_E_BUSY;
     embed_env_close(env);
@@ -271,6 +342,9 @@ int dlog_list(struct dlog_env *env, bool (*each)(void *ctx, const char *name), v
         return DLOG_E_INVAL;
     if (embed_is_forked(env))
         return DLOG_E_FORKED;
+    e = embed_env_enter(env, NULL);
+    if (e != E_OK)
+        return embed_err(e);
     buf_init(&names.text, SIZE_MAX);
     e = log_root_list(env->root, collect, &names);
     if (e == E_OK)
@@ -285,6 +359,7 @@ int dlog_list(struct dlog_env *env, bool (*each)(void *ctx, const char *name), v
         at += strlen(name) + 1;
     }
     buf_release(&names.text);
+    embed_env_leave(env);
     return embed_err(e);
 }
 
@@ -313,8 +388,6 @@ static int delete_soon(struct dlog_env *env, const char *name, struct list_node 
 
     if (name == NULL || !embed_is_name(name))
         return DLOG_E_INVAL;
-    if (embed_is_forked(env))
-        return DLOG_E_FORKED;
     if (log_root_is_broken(env->root))
         return DLOG_E_BROKEN;
     e = embed_claim(env, name, removals);
@@ -332,8 +405,13 @@ static int delete_soon(struct dlog_env *env, const char *name, struct list_node 
 static void delete_together(struct dlog_env *env, const char *const *names, size_t count, int *errs)
 {
     struct list_node removals;
-    int err;
+    int err = embed_is_forked(env) ? DLOG_E_FORKED : embed_err(embed_env_enter(env, NULL));
 
+    if (err != DLOG_OK) {
+        for (size_t i = 0; i < count; i++)
+            errs[i] = err;
+        return;
+    }
     list_init(&removals);
     for (size_t i = 0; i < count; i++)
         errs[i] = delete_soon(env, names[i], &removals);
@@ -346,6 +424,7 @@ static void delete_together(struct dlog_env *env, const char *const *names, size
         if (err == DLOG_OK)
             embed_trace(env, DLOG_LEVEL_INFO, "log %s: deleted", names[i]);
     }
+    embed_env_leave(env);
 }
 
 int dlog_delete_many(struct dlog_env *env, const char *const *names, size_t count, int *errs)

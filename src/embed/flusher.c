@@ -8,7 +8,7 @@
 /*
  * The flusher: one thread an environment, asleep until the earliest time that a log has asked for.
  * What it does at a log: lead a sync for callbacks or an interval, write what lingered, call
- * callbacks, look after the files.
+ * callbacks, look after the files, pack small batches.
  */
 enum { CLOSED_TOGETHER = 1024 }; /* are left clean before it looks at open ones again */
 
@@ -48,7 +48,7 @@ static int64_t earlier(int64_t a, int64_t b)
 static int64_t next_due(const struct dlog *log)
 {
     const struct dlog_options *o = &log->options;
-    int64_t due = log->maintain_ms;
+    int64_t due = earlier(log->maintain_ms, log->packer.due_ms);
 
     if (!list_is_empty(&log->answered) || must_sync(log, 0))
         return 0;
@@ -100,19 +100,14 @@ static void call_back(struct dlog *log)
 
 static void maintain(struct dlog *log, int64_t now_ms)
 {
-    int64_t start = log_start_offset(log->engine);
-    enum err e = log_maintain(log->engine, log_end_offset(log->engine), os_wall_ms(log->env->os));
+    enum err e = embed_retain(log);
 
     /* Files that were used since the last time stay open until the next; then it can wait. */
     log->maintain_ms = log->is_unused ? INT64_MAX : now_ms + log->env->maintain_ms;
     log->is_unused = true;
     if (log->options.retention_ms >= 0 && log_size_bytes(log->engine) > 0 && e != E_BROKEN)
         log->maintain_ms = now_ms + log->env->maintain_ms;
-    if (e != E_OK && e != E_BROKEN)
-        embed_trace(log->env, DLOG_LEVEL_WARN, "log %s: retention: %s", log->name, err_text(e));
-    if (log_start_offset(log->engine) > start)
-        embed_trace(log->env, DLOG_LEVEL_INFO, "log %s: retention: it begins at offset %lld now",
-                    log->name, (long long)log_start_offset(log->engine));
+    embed_pack_look(log, now_ms);
 }
 
 static void visit(struct dlog *log)
@@ -131,6 +126,9 @@ static void visit(struct dlog *log)
     call_back(log);
     if (log->maintain_ms <= now_ms)
         maintain(log, now_ms);
+    if (log->packer.due_ms <= now_ms)
+        embed_pack_step(log);
+    embed_settle(log); /* either may have synced */
     embed_schedule(log);
     embed_leave(log);
 }

@@ -90,6 +90,7 @@ static struct dlog *log_new(struct dlog_env *env, const char *name,
     log->unsynced_ms = INT64_MAX;
     log->maintain_ms = INT64_MAX;
     log->scheduled_ms = INT64_MAX;
+    log->packer.due_ms = INT64_MAX;
     embed_env_ref(env);
     return log;
 }
@@ -168,7 +169,8 @@ static enum err open_engine(struct dlog *log, struct report *report)
     if (e != E_OK)
         return e;
     log->next_offset = log_end_offset(log->engine);
-    log->maintain_ms = os_mono_ms(log->env->os) + log->env->maintain_ms;
+    log->packer.looked_ms = os_mono_ms(log->env->os);
+    log->maintain_ms = log->packer.looked_ms + log->env->maintain_ms;
     trace_opened(log);
     return E_OK;
 }
@@ -227,11 +229,15 @@ int dlog_open(struct dlog_env *env, const char *name, const struct dlog_options 
     e = embed_options(options, &o, &report);
     if (e != E_OK)
         return embed_tell_early(options, e, &report);
-    if (embed_is_name(name)) {
-        e = open_in(env, name, &o, log_out, &report);
-    } else {
-        e = E_INVAL;
+    if (!embed_is_name(name)) {
         report_set(&report, "no log can be called \"%.300s\": see LIMITS in dlog.h", name);
+        return embed_tell(o.report, o.report_size, E_INVAL, &report);
+    }
+    e = embed_env_enter(env, &report);
+    if (e == E_OK) {
+        e = open_in(env, name, &o, log_out, &report);
+        if (e != E_OK)
+            embed_env_leave(env);
     }
     return embed_tell(o.report, o.report_size, e, &report);
 }
@@ -269,6 +275,7 @@ static enum err drain(struct dlog *log)
 
     if (log->compaction != NULL)
         log_compact_stop(log->compaction);
+    embed_pack_stop(log);
     while (log->is_leading || log->long_calls > 0)
         os_cond_wait(&log->idle, &log->lock);
     e = embed_lead(log);
@@ -314,6 +321,8 @@ int dlog_close(struct dlog *log)
     embed_unref(log);
     if (owns_env)
         embed_env_close(env);
+    else
+        embed_env_leave(env);
     return embed_err(e);
 }
 
@@ -343,6 +352,7 @@ int dlog_set_options(struct dlog *log, const struct dlog_options *options)
         o.format = log->options.format;
         o.report = NULL;
         log->options = o;
+        log->retain_bytes = 0;
         e = log_set_options(log->engine, &engine_options);
         log->maintain_ms = os_mono_ms(log->env->os) + log->env->maintain_ms;
         embed_settle(log);

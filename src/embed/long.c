@@ -36,8 +36,10 @@ enum err embed_verify(struct dlog *log, struct log_verify_result *result_out)
     struct log_verify_options options = {.progress = goes_on, .ctx = log};
     struct log_view view;
     struct os_dir *dir;
-    enum err e = embed_spill(log);
+    enum err e;
 
+    embed_pack_stop(log);
+    e = embed_is_closed(log) ? E_CANCELLED : embed_spill(log);
     if (e == E_OK || e == E_NO_SPACE) /* what is only in memory is no part of the files */
         e = os_dir_open_in(log_root_dir(log->env->root), log->name, false, &dir);
     if (e != E_OK)
@@ -115,7 +117,8 @@ static enum err compact(struct dlog *log, const struct log_compact_options *opti
 
     if (e == E_NO_SPACE) /* what is collected waits; the rest is durable, and may make room */
         e = E_OK;
-    /* Either may have come while we waited for the sync. */
+    embed_pack_stop(log);
+    /* Either may have come while we waited. */
     if (e == E_OK && embed_is_closed(log))
         e = E_CANCELLED;
     if (e == E_OK && log->compaction != NULL)

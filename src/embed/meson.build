@@ -14,7 +14,9 @@ module_sources = files(
   'long.c',
   'next.c',
   'options.c',
+  'pack.c',
   'reader.c',
   'repair.c',
+  'retention.c',
   'walk.c',
 )

@@ -14,6 +14,8 @@ enum {
     FLUSH_MS = 1000,
     BATCH_BYTES = 64 * 1024,
     LINGER_MS = 5,
+    PACK_BYTES = 16 * 1024,
+    PACK_BYTES_MAX = 1024 * 1024,
     RECORD_BYTES_MAX = 64 * 1024 * 1024,
     ASYNC_PENDING_MAX = 65536,
     READER_BUFFER_BYTES = 256 * 1024,
@@ -23,6 +25,9 @@ enum {
     DISK_THROTTLE_PERCENT = 95,
     DISK_RESERVE_BYTES = 64 * 1024 * 1024,
     SEGMENT_BYTES_MIN = 4096,
+    ROLL_SHARE = 16, /* of a limit of retention: what a segment takes, unless the options say */
+    ROLL_BYTES_MIN = 64 * 1024,
+    ROLL_MS_MIN = 60 * 1000,
     INDEX_BYTES_MIN = 64,
     COMPACT_MEMORY_MIN = 64 * 1024,
     STRUCTURE_SIZE_MAX = 4096, /* of any version */
@@ -46,6 +51,7 @@ static const struct dlog_options OPTIONS_DEFAULT = {
     .retention_ms = -1,
     .retention_bytes = -1,
     .preallocate = true,
+    .pack_bytes = PACK_BYTES,
 };
 
 static const struct dlog_env_options ENV_OPTIONS_DEFAULT = {
@@ -216,6 +222,7 @@ enum err embed_options(const struct dlog_options *from, struct dlog_options *to_
         {"index_bytes", to.index_bytes, INDEX_BYTES_MIN, INT32_MAX},
         {"retention_ms", to.retention_ms, -1, MS_MAX},
         {"retention_bytes", to.retention_bytes, -1, INT64_MAX},
+        {"pack_bytes", to.pack_bytes, to.pack_bytes == 0 ? 0 : LOG_PACK_BYTES_MIN, PACK_BYTES_MAX},
     };
 
     e = check_ranges(ranges, sizeof(ranges) / sizeof(ranges[0]), report);
@@ -262,6 +269,19 @@ enum err embed_compact_options(const struct dlog_compact_options *from,
     return E_OK;
 }
 
+/*
+ * Retention drops whole segments, so a limit holds only if a segment is a small part of it. `given`
+ * is kept if it was chosen and can keep the limit.
+ */
+static int64_t follow_limit(int64_t given, int64_t by_default, int64_t limit, int64_t least)
+{
+    int64_t share = limit / ROLL_SHARE > least ? limit / ROLL_SHARE : least;
+
+    if (limit < 0 || (given != by_default && given <= limit))
+        return given;
+    return share < given ? share : given;
+}
+
 struct log_options embed_engine_options(const struct dlog_options *options)
 {
     static const enum log_durability DURABILITIES[] = {
@@ -274,7 +294,11 @@ struct log_options embed_engine_options(const struct dlog_options *options)
     o.format = options->format == DLOG_FORMAT_MESSAGE ? LOG_FORMAT_MESSAGE : LOG_FORMAT_BATCH;
     o.durability = DURABILITIES[options->durability];
     o.segment_bytes = options->segment_bytes;
-    o.segment_ms = options->segment_ms;
+    o.roll_bytes = follow_limit(options->segment_bytes, OPTIONS_DEFAULT.segment_bytes,
+                                options->retention_bytes, ROLL_BYTES_MIN);
+    o.segment_ms = follow_limit(options->segment_ms, OPTIONS_DEFAULT.segment_ms,
+                                options->retention_ms, ROLL_MS_MIN);
+    o.doubts_times = options->retention_ms >= 0;
     o.segment_index_bytes = options->index_bytes;
     o.retention_ms = options->retention_ms;
     o.retention_bytes = options->retention_bytes;

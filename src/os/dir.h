@@ -63,6 +63,10 @@ NODISCARD enum err os_dir_remove_file(struct os_dir *dir, const char *name);
 /* So many bytes of `path` lead to something that exists; os_dir_open() would make the rest. */
 size_t os_dir_find_made(const char *path);
 
+/* The absolute path of something that exists, without symbolic links. Not simulated. */
+enum { OS_PATH_SIZE = 4096 };
+NODISCARD enum err os_path_resolve(const char *path, char path_out[OS_PATH_SIZE]);
+
 /* Remove the directories that the rest of `path` names, from its end on, until one is not empty. */
 void os_dir_remove_empty(const char *path, size_t kept);
 

@@ -5,6 +5,7 @@ module_sources = files(
   'fork.c',
   'memory.c',
   'os.c',
+  'path.c',
   'process.c',
   'sync.c',
   'sync_all.c',

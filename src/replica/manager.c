@@ -494,6 +494,22 @@ static void tell_deleted(struct replica_manager *m, const struct replica_entry *
                                  trace_i64("bytes", size_bytes - log_size_bytes(log))));
 }
 
+/* Retention goes by such timestamps all the same, as Kafka's does. */
+static void tell_implausible(struct replica_manager *m, struct replica_entry *entry)
+{
+    int64_t timestamp_ms = log_find_implausible_time(partition_log(entry->partition));
+
+    if (timestamp_ms < 0 || entry->has_told_time)
+        return;
+    entry->has_told_time = true;
+    trace_event(m->options.trace, TRACE_WARN, TRACE_REPLICA, "timestamp_implausible",
+                TRACE_FIELDS(trace_topic(slice_of_text(entry->topic)),
+                             trace_partition(entry->id.index), trace_i64("timestamp", timestamp_ms),
+                             trace_text("text", "not milliseconds since 1970: retention.ms deletes "
+                                                "these records at once, or never; correct the "
+                                                "producer or set message.timestamp.type")));
+}
+
 static void maintain(struct replica_manager *m, struct replica_entry *entry)
 {
     struct log *log;
@@ -506,6 +522,7 @@ static void maintain(struct replica_manager *m, struct replica_entry *entry)
     log = partition_log(entry->partition);
     size_bytes = log_size_bytes(log);
     start_offset = log_start_offset(log);
+    tell_implausible(m, entry);
     e = log_maintain(log, partition_high_watermark(entry->partition),
                      os_earliest_ms(loop_os(m->loop)));
     counter_add(&m->options.shard->stats->retention_bytes,

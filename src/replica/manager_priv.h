@@ -64,6 +64,7 @@ struct replica_entry {
     bool is_doomed;              /* to be deleted as soon as it was opened */
     bool is_found;               /* at start, its directory was there */
     bool is_given_up;            /* it was told that this one is offline */
+    bool has_told_time;          /* the trace has heard of an implausible timestamp */
     bool has_new_options;        /* since its opening began */
     bool is_unclean;             /* its leader may lack what was committed; until it was told so */
     bool is_jump;                /* the same of leaders that we never heard of */

@@ -122,6 +122,7 @@ struct log_options {
     int64_t flush_messages;
     int64_t flush_ms;
     int64_t segment_bytes;     /* roll before a segment would pass this */
+    int64_t roll_bytes;        /* less than that, and refuses no append; 0: not set */
     int64_t segment_ms;        /* roll when the first record is older */
     int64_t segment_jitter_ms; /* up to so much earlier, by chance, so that not all roll at once */
     int64_t segment_index_bytes;  /* roll when an index is full */
@@ -134,6 +135,7 @@ struct log_options {
     bool is_compacted;         /* cleanup.policy has compact */
     bool is_deleted;           /* cleanup.policy has delete: retention applies */
     bool preallocate;          /* zero-fill the active segment ahead */
+    bool doubts_times;         /* implausible timestamps do not decide ages: see log_age.c */
     bool keeps_times;          /* found by log_find_timestamp(), for the next: up to 4 MiB */
 };
 
@@ -460,6 +462,21 @@ NODISCARD enum err log_delete_before(struct log *log, int64_t offset);
 
 /* Background work that is due: roll by age, retention below `limit_offset`, deleting files. */
 NODISCARD enum err log_maintain(struct log *log, int64_t limit_offset, int64_t wall_ms);
+
+/* Would retention_bytes drop a segment now? */
+bool log_is_over_size(const struct log *log);
+
+/*
+ * Is it a time in milliseconds, from 1973 to 5138? Seconds since 1970 and clocks that were never
+ * set lie below that, microseconds and nanoseconds above.
+ */
+static inline bool log_time_is_plausible(int64_t timestamp_ms)
+{
+    return timestamp_ms >= INT64_C(100000000000) && timestamp_ms < INT64_C(100000000000000);
+}
+
+/* The first implausible timestamp by which retention_ms judges a segment; -1: there is none. */
+int64_t log_find_implausible_time(const struct log *log);
 
 /*
  * Leader epochs (KIP-101, KIP-279): the cache behind leader-epoch-checkpoint.

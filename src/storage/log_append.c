@@ -3,6 +3,7 @@
 #include "os/file.h"
 #include "record/batch.h"
 #include "segment/frame.h"
+#include "storage/log_age_priv.h"
 #include "storage/log_checkpoint_priv.h"
 #include "storage/log_create_priv.h"
 #include "storage/log_producers_priv.h"
@@ -106,15 +107,17 @@ static enum err prepare(struct log *log, const struct log_append *append, struct
 }
 
 /* Age as in Kafka: by the timestamps of the records, else by the clock. */
-static bool is_too_old(const struct log *log, const struct segment *s, const struct pending *p)
+static bool is_too_old(struct log *log, const struct segment *s, const struct pending *p)
 {
+    if (log->options.doubts_times)
+        return log_age_must_roll(log, p->max_timestamp);
     if (s->first_timestamp < 0)
         return false;
     return (p->max_timestamp >= 0 ? p->max_timestamp : log->wall_ms) - s->first_timestamp >
            log_segment_age_max(log);
 }
 
-static bool must_roll(const struct log *log, const struct pending *p)
+static bool must_roll(struct log *log, const struct pending *p)
 {
     const struct segment *s = log_active(log);
     int64_t size = (int64_t)p->bytes.size;
@@ -124,7 +127,7 @@ static bool must_roll(const struct log *log, const struct pending *p)
         return true;
     if (s->size == 0)
         return false;
-    return s->size > log->options.segment_bytes - size || s->size > SEGMENT_SIZE_MAX - size ||
+    return s->size > log_roll_bytes(log) - size || s->size > SEGMENT_SIZE_MAX - size ||
            is_too_old(log, s, p) ||
            (int64_t)s->offsets.entries.size + s->offsets.entry_size > index_max ||
            (int64_t)s->times.entries.size + s->times.entry_size > index_max;
@@ -145,8 +148,8 @@ static void allocate_ahead(struct log *log, struct segment *s, int64_t size)
     if (s->allocated < s->size)
         s->allocated = s->size;
     want += ahead > ZERO_FILL_BYTES_MIN ? ahead : ZERO_FILL_BYTES_MIN;
-    if (want > log->options.segment_bytes)
-        want = log->options.segment_bytes;
+    if (want > log_roll_bytes(log))
+        want = log_roll_bytes(log);
     if (want <= s->allocated)
         return;
     if (os_file_zero_fill(s->file, s->allocated, want - s->allocated) == E_OK)

@@ -2,6 +2,12 @@
 
 #include "storage/log_priv.h"
 
+/* How large the active segment may get, unless one append alone is larger. */
+static inline int64_t log_roll_bytes(const struct log *log)
+{
+    return log->options.roll_bytes > 0 ? log->options.roll_bytes : log->options.segment_bytes;
+}
+
 /* How old the first record of the active segment may get. */
 static inline int64_t log_segment_age_max(const struct log *log)
 {

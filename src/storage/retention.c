@@ -4,6 +4,7 @@
 
 #include "os/dir.h"
 #include "os/file.h"
+#include "storage/log_age_priv.h"
 #include "storage/log_checkpoint_priv.h"
 #include "storage/log_files_priv.h"
 #include "storage/log_read_priv.h"
@@ -144,30 +145,10 @@ enum err log_delete_before(struct log *log, int64_t offset)
     return move_start(log, offset);
 }
 
-/*
- * Records need not have a time. A segment without any counts from when it was first seen here, and
- * it may have taken records for segment_ms since.
- */
-static bool is_expired(const struct log *log, const struct segment *s)
+bool log_is_over_size(const struct log *log)
 {
-    const struct log_options *o = &log->options;
-
-    if (o->retention_ms < 0)
-        return false;
-    if (s->max_timestamp >= 0)
-        return log->wall_ms - s->max_timestamp > o->retention_ms;
-    return s->first_timestamp >= 0 && log->wall_ms - s->first_timestamp > o->retention_ms &&
-           log->wall_ms - s->first_timestamp - o->retention_ms > o->segment_ms;
-}
-
-static void note_first_seen(struct log *log)
-{
-    for (size_t i = 0; i < log_segment_count(log); i++) {
-        struct segment *s = log_segment_at(log, i);
-
-        if (s->size > 0 && s->first_timestamp < 0)
-            s->first_timestamp = log->wall_ms;
-    }
+    return log->options.retention_bytes >= 0 && log_segment_count(log) > 1 &&
+           log->size_bytes - log_segment_at(log, 0)->size >= log->options.retention_bytes;
 }
 
 /* How far retention wants to move the start. */
@@ -184,7 +165,7 @@ static int64_t retention_start(const struct log *log, int64_t limit_offset)
         bool is_over =
             log->options.retention_bytes >= 0 && size - s->size >= log->options.retention_bytes;
 
-        if (end > limit_offset || (!is_expired(log, s) && !is_over))
+        if (end > limit_offset || (!log_age_is_expired(log, i) && !is_over))
             break;
         size -= s->size;
         start = end;
@@ -200,7 +181,8 @@ static bool must_roll_now(const struct log *log, int64_t limit_offset)
         return false;
     if (s->first_timestamp >= 0 && log->wall_ms - s->first_timestamp > log_segment_age_max(log))
         return true;
-    return log->options.is_deleted && is_expired(log, s) && limit_offset >= log->end_offset;
+    return log->options.is_deleted && log_age_is_expired(log, log_segment_count(log) - 1) &&
+           limit_offset >= log->end_offset;
 }
 
 /* Readers hold the files they read: the delay is a courtesy that a full disk ends. */
@@ -274,7 +256,7 @@ enum err log_maintain(struct log *log, int64_t limit_offset, int64_t wall_ms)
     log_tell_time(log, wall_ms); /* also back: a clock that was wrong must not delete */
     producer_expire(&log->producers, wall_ms, log->options.producer_id_expiration_ms);
     close_idle(log);
-    note_first_seen(log);
+    log_age_stamp(log);
     (void)producer_first_unstable(&log->producers, limit_offset); /* forgets what is stable */
     if (log_refuses(log))
         return E_BROKEN;

@@ -11,6 +11,7 @@
 #include "segment/frame.h"
 #include "storage/care/log_compact_priv.h"
 #include "storage/log_checkpoint_priv.h"
+#include "storage/log_roll_priv.h"
 #include "storage/log_use_priv.h"
 
 /* The owner's side of a compaction: what is due, the plan, the end. */
@@ -165,12 +166,33 @@ static enum err plan_inputs(struct log_compact *job, size_t from, size_t write_e
     return e;
 }
 
+/* One segment, which stays one whatever the size of new segments is now. */
+static enum err plan_pack(struct log_compact *job, const struct log_pack *pack)
+{
+    size_t i = log_segment_index(job->log, pack->offset);
+    struct batch_options options = batch_options_init(0);
+
+    if (i >= sealed_count(job->log))
+        return E_NOT_FOUND;
+    options.codec = (enum codec_id)pack->codec;
+    options.level = pack->level;
+    options.size_max = pack->batch_bytes;
+    batch_builder_init(&job->packed, &options);
+    job->is_packing = true;
+    job->options.pack = NULL;
+    job->segment_bytes = SEGMENT_SIZE_MAX;
+    job->first_dirty_offset = log_segment_at(job->log, i)->base_offset;
+    return plan_inputs(job, i, i + 1, i + 1);
+}
+
 /* Which segments? With keys all from the first on; the rest is looked at for markers. */
 static enum err plan(struct log_compact *job, int64_t wall_ms)
 {
     struct log *log = job->log;
     size_t from = 0, count;
 
+    if (job->options.pack != NULL)
+        return plan_pack(job, job->options.pack);
     if (job->options.has_keys) {
         count = cleanable_count(log, &job->options, job->limit_offset, wall_ms);
         if (count == 0 || log_segment_end(log, count - 1) <= job->first_dirty_offset)
@@ -201,6 +223,8 @@ static void job_free(struct log_compact *job)
     vec_release(&job->inputs);
     vec_release(&job->producers);
     vec_release(&job->kept);
+    vec_release(&job->headers);
+    batch_builder_release(&job->packed);
     vec_release(&job->outputs);
     buf_release(&job->batch);
     buf_release(&job->unpack);
@@ -226,6 +250,7 @@ static struct log_compact *job_new(struct log *log, const struct log_compact_opt
     vec_init(&job->inputs, sizeof(struct log_compact_input), LOG_SEGMENTS_MAX);
     vec_init(&job->producers, sizeof(struct log_compact_producer), PRODUCER_COUNT_MAX);
     vec_init(&job->kept, sizeof(struct batch_kept), RECORDS_MAX);
+    vec_init(&job->headers, sizeof(struct record_header), RECORDS_MAX);
     vec_init(&job->outputs, sizeof(struct log_compact_output), OUTPUTS_MAX);
     buf_init(&job->batch, LOG_COMPACT_BATCH_MAX);
     buf_init(&job->unpack, UNPACK_BYTES_MAX);
@@ -274,7 +299,7 @@ enum err log_compact_begin(struct log *log, const struct log_compact_options *op
     job = job_new(log, options);
     if (job == NULL)
         return E_NOMEM;
-    job->segment_bytes = log->options.segment_bytes;
+    job->segment_bytes = log_roll_bytes(log);
     job->segment_index_bytes = log->options.segment_index_bytes;
     job->index_interval_bytes = log->options.index_interval_bytes;
     job->wall_ms = wall_ms;

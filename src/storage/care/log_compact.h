@@ -7,6 +7,7 @@
 #include "base/err.h"
 
 struct log;
+struct log_pack;
 
 /*
  * Log compaction: sealed segments written again, with the last record of each
@@ -50,6 +51,7 @@ struct log_compact_options {
     int64_t delete_retention_ms;
     int64_t unsure_ms; /* by how much it may be later than the wall_ms that is given */
     size_t map_bytes;  /* most memory for keys; what does not fit waits for the next time */
+    const struct log_pack *pack; /* NULL, or do only that: see log_pack.h; borrowed for begin */
 };
 
 /* No codec, Kafka's defaults, 128 MiB. */

@@ -309,7 +309,8 @@ static enum err step(struct log_compact *job)
 
 bool log_compact_run(struct log_compact *job)
 {
-    int64_t until = job->moved_bytes + LOG_COMPACT_STEP_BYTES;
+    int64_t until =
+        job->moved_bytes + (job->is_packing ? LOG_PACK_STEP_BYTES : LOG_COMPACT_STEP_BYTES);
 
     while (job->err == E_OK && job->phase != LOG_COMPACT_DONE) {
         if (atomic_load_explicit(&job->is_stopped, memory_order_relaxed))

@@ -352,6 +352,31 @@ static enum err put_rebuilt(struct log_compact *job, const struct batch_header *
     return put(job, buf_slice(&job->rebuilt));
 }
 
+static enum err put_packed(struct log_compact *job)
+{
+    enum err e;
+
+    if (job->packed.record_count == 0)
+        return E_OK;
+    buf_clear(&job->rebuilt);
+    e = batch_builder_finish(&job->packed, &job->rebuilt);
+    current(job)->is_changed = true;
+    return e == E_OK ? put(job, buf_slice(&job->rebuilt)) : e;
+}
+
+/* The batch joins those before it, or begins the next large one, or stays as it is. */
+static enum err pack_batch(struct log_compact *job, const struct batch_header *h)
+{
+    enum err e = log_pack_merge(job, h);
+
+    if (e != E_AGAIN)
+        return e;
+    e = put_packed(job);
+    if (e == E_OK)
+        e = log_pack_merge(job, h);
+    return e == E_AGAIN ? put(job, buf_slice(&job->batch)) : e;
+}
+
 enum err log_compact_write_batch(struct log_compact *job, const struct batch_header *h)
 {
     struct batch_rebuild r = {.codec = (enum codec_id)batch_codec(h),
@@ -367,6 +392,8 @@ enum err log_compact_write_batch(struct log_compact *job, const struct batch_hea
     if (e != E_OK)
         return e;
     job->result.records_before += h->record_count;
+    if (job->is_packing)
+        return pack_batch(job, h);
     if (!job->options.has_keys && !is_recoded)
         return put(job, buf_slice(&job->batch));
     if (job->options.has_keys)
@@ -394,7 +421,9 @@ enum err log_compact_write_batch(struct log_compact *job, const struct batch_hea
 
 enum err log_compact_write_end(struct log_compact *job)
 {
-    enum err e = job->has_output ? close_output(job) : E_OK;
+    enum err e = put_packed(job);
 
+    if (e == E_OK && job->has_output)
+        e = close_output(job);
     return e == E_OK && job->outputs.count > 0 ? os_dir_sync(job->dir) : e;
 }

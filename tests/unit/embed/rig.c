@@ -31,6 +31,14 @@ void rig_init(struct rig *r)
     assert_int_equal(dlog_env_open(r->path, &r->env_options, &r->env), DLOG_OK);
 }
 
+void rig_init_eager(struct rig *r)
+{
+    rig_init(r);
+    assert_int_equal(dlog_env_close(r->env), DLOG_OK);
+    r->env_options.maintain_ms = 10;
+    assert_int_equal(dlog_env_open(r->path, &r->env_options, &r->env), DLOG_OK);
+}
+
 void rig_open(struct rig *r)
 {
     rig_init(r);
@@ -121,4 +129,12 @@ void rig_sleep_ms(int ms)
     struct timespec time = {.tv_sec = ms / 1000, .tv_nsec = (long)(ms % 1000) * 1000000};
 
     nanosleep(&time, NULL);
+}
+
+struct dlog_stats rig_stats(struct rig *r)
+{
+    struct dlog_stats stats = {.size = sizeof(stats)};
+
+    assert_int_equal(dlog_stats(r->log, &stats), DLOG_OK);
+    return stats;
 }

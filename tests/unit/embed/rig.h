@@ -16,10 +16,13 @@ struct rig {
     char trace[2048]; /* all lines */
 };
 
-enum { RIG_NOW = 1767225600 };
+#define RIG_NOW INT64_C(1700000000000)
 
 /* The folder and its environment; no log yet. */
 void rig_init(struct rig *r);
+
+/* The same with background work every few milliseconds. */
+void rig_init_eager(struct rig *r);
 
 /* And log "t" with r->options. */
 void rig_open(struct rig *r);
@@ -46,3 +49,12 @@ bool rig_has_file(const struct rig *r, const char *name);
 void rig_flip(const struct rig *r, const char *name, long pos);
 
 void rig_sleep_ms(int ms);
+
+/* Wait until `condition` holds, for a minute at most. */
+#define RIG_AWAIT(condition)                       \
+    for (int waited = 0; !(condition); waited++) { \
+        assert_true(waited < 60 * 1000);           \
+        rig_sleep_ms(1);                           \
+    }
+
+struct dlog_stats rig_stats(struct rig *r);

@@ -209,10 +209,7 @@ static void retention_drops_segments(void **state)
 {
     struct rig r;
 
-    rig_init(&r);
-    assert_int_equal(dlog_env_close(r.env), DLOG_OK);
-    r.env_options.maintain_ms = 10;
-    assert_int_equal(dlog_env_open(r.path, &r.env_options, &r.env), DLOG_OK);
+    rig_init_eager(&r);
     r.options.segment_bytes = 4096;
     r.options.durability = DLOG_DURABILITY_OS;
     r.options.batch_bytes = 300;

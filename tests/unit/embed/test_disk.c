@@ -130,7 +130,7 @@ static void retention_makes_room(void **state)
     atomic_store(&free_mib, 900);
     rig_init(&r);
     r.options.segment_bytes = 4096;
-    r.options.retention_bytes = 4096;
+    r.options.retention_ms = 1000; /* the records are of RIG_NOW, long ago */
     assert_int_equal(dlog_open(r.env, "t", &r.options, &r.log), DLOG_OK);
     rig_fill(&r, 300);
     assert_int_equal(dlog_start_offset(r.log), 0);
