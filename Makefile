@@ -37,8 +37,9 @@ define setup
 	$(Q)touch $@
 endef
 
+# -g1: functions and lines for backtraces and profiles. CFLAGS=-g adds variables, and a sixth to the time.
 build/build.ninja: $(MESON_FILES)
-	$(call setup,gcc,--buildtype=release -Ddebug=true)
+	$(call setup,gcc,--buildtype=release -Dc_args='-g1 $(CFLAGS)')
 build-check/build.ninja: $(MESON_FILES)
 	$(call setup,gcc,)
 build-clang/build.ninja: $(MESON_FILES)
@@ -79,11 +80,12 @@ install: all ## install below PREFIX (default /usr/local; DESTDIR is honoured)
 	$(Q)meson install -C build --no-rebuild
 	$(Q)[ -n "$(DESTDIR)" ] || [ "$$(id -u)" != 0 ] || ldconfig
 
-deb: deps-build deps-deb all ## the Debian package, into build/
+deb: deps-build deps-deb all ## the Debian packages, into build/: distributedlog, libdlog0, libdlog-dev
 	$(Q)deploy/debian/build.sh build $(VERSION) build
+	$(Q)deploy/debian/library.sh build $(VERSION) build
 
 deb-check: deb ## install, upgrade and purge the package in a Debian of its own; as root
-	$(Q)deploy/debian/check.sh "$$(deploy/debian/build.sh build $(VERSION)~before build)" "$$(ls build/*_$(VERSION)_*.deb)"
+	$(Q)deploy/debian/check.sh "$$(deploy/debian/build.sh build $(VERSION)~before build)" "$$(ls build/distributedlog_$(VERSION)_*.deb)"
 
 upgrade-check: deps-build deps-test programs ## a cluster goes from FROM=COMMIT to this version and back, under load
 	$(Q)tests/system/upgrade.sh "$(FROM)"

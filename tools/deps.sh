@@ -13,7 +13,7 @@ packages[build]="gcc meson ninja-build pkg-config python3 libisal-dev zlib1g-dev
     libcmocka-dev scdoc"
 packages[test]="clang=clang clang-format=clang-format kcat=kcat python3-confluent-kafka python3-kafka
     python3-lz4 python3-snappy python3-zstandard python3-grpcio python3-protobuf protobuf-compiler-grpc
-    python3-yaml promtool=prometheus systemd-analyze=systemd docker-compose=docker-compose"
+    python3-yaml promtool=prometheus systemd-analyze=systemd docker-compose=docker-compose cmake=cmake git=git dpkg-dev"
 packages[lint]="clang-tidy=clang-tidy cppcheck=cppcheck shellcheck=shellcheck pyflakes3=pyflakes3 mypy=mypy
     clang-format=clang-format clang=clang gcovr=gcovr"
 packages[compat]="javac=default-jdk-headless mvn=maven npm=npm python3-venv kcat=kcat

@@ -65,4 +65,6 @@ endif
 if is_variable('libdlog')
   test('system embed', python, protocol: 'tap', suite: 'system', timeout: 300,
     args: [files('test_embed.py'), meson.project_build_root(), meson.project_source_root()])
+  test('system packages', python, protocol: 'tap', suite: 'system', timeout: 900,
+    args: [files('test_packages.py'), meson.project_build_root(), meson.project_source_root()])
 endif
