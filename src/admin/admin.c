@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "admin/metrics.h"
+#include "admin/visit_priv.h"
 #include "base/list.h"
 #include "base/mem.h"
 #include "broker/broker.h"
@@ -16,7 +17,7 @@
 #include "tls/guard.h"
 #include "trace/trace.h"
 
-enum { METRICS_BYTES_MAX = 64 * 1024 * 1024, SCRAPES_MAX = 8 };
+enum { METRICS_BYTES_MAX = 64 * 1024 * 1024, SCRAPES_MAX = 8, VISITORS_MAX = 128 };
 
 struct admin {
     struct loop *loop;
@@ -29,6 +30,8 @@ struct admin {
     size_t server_count;
     struct list_node scrapes; /* whose census goes round */
     size_t scrape_count;
+    struct list_node visitors;
+    size_t visitor_count;
 };
 
 /* One GET /metrics. */
@@ -70,9 +73,8 @@ static void scrape_answer(struct broker_census *census)
     scrape_free(s);
 }
 
-static void handle_metrics(void *ctx, const struct http_request *request, struct http_reply *reply)
+static void scrape_start(struct admin *a, struct http_reply *reply)
 {
-    struct admin *a = ctx;
     struct scrape *s = NULL;
 
     if (a->scrape_count < SCRAPES_MAX)
@@ -89,6 +91,58 @@ static void handle_metrics(void *ctx, const struct http_request *request, struct
     list_push_back(&a->scrapes, &s->node);
     a->scrape_count++;
     broker_census_start(s->census, a->loop, scrape_answer, s);
+}
+
+/* One GET /metrics whose sender is being looked at. */
+struct visitor {
+    struct list_node node;
+    struct admin *admin;
+    struct http_reply *reply;
+    struct admin_visit visit;
+};
+
+static void scrape_if_allowed(struct admin *a, struct http_reply *reply, enum http_status status)
+{
+    if (status == HTTP_OK)
+        scrape_start(a, reply);
+    else if (status == HTTP_UNAUTHORIZED)
+        http_reply_send_text(reply, status, "log in with a user's name and password\n");
+    else
+        http_reply_send_text(reply, status,
+                             "this user may not read metrics: see the setting metrics.users\n");
+}
+
+static void on_visited(struct admin_visit *visit)
+{
+    struct visitor *v = LIST_ENTRY(visit, struct visitor, visit);
+
+    list_remove(&v->node);
+    v->admin->visitor_count--;
+    scrape_if_allowed(v->admin, v->reply, visit->status);
+    mem_free(v);
+}
+
+static void handle_metrics(void *ctx, const struct http_request *request, struct http_reply *reply)
+{
+    struct admin *a = ctx;
+    enum http_status status;
+    struct visitor *v;
+
+    if (admin_visit_foresee(a->broker, request, reply, &status)) {
+        scrape_if_allowed(a, reply, status);
+        return;
+    }
+    if (a->visitor_count == VISITORS_MAX) {
+        http_reply_send_text(reply, HTTP_UNAVAILABLE, "too many logins at once\n");
+        return;
+    }
+    v = mem_must_alloc(sizeof(*v));
+    v->admin = a;
+    v->reply = reply;
+    v->visit = (struct admin_visit){.broker = a->broker, .home = a->loop, .done = on_visited};
+    list_push_back(&a->visitors, &v->node);
+    a->visitor_count++;
+    admin_visit_start(&v->visit, request, reply);
 }
 
 static void handle_healthz(void *ctx, const struct http_request *request, struct http_reply *reply)
@@ -174,6 +228,7 @@ enum err admin_open(const struct admin_options *options, struct admin **admin_ou
     if (a == NULL)
         return E_NOMEM;
     list_init(&a->scrapes);
+    list_init(&a->visitors);
     a->loop = options->loop;
     a->names_max = (size_t)config_i64(options->config, CONFIG_METRICS_NAMES);
     a->broker = options->broker;
@@ -205,6 +260,13 @@ void admin_close(struct admin *a)
 
         http_reply_send_text(s->reply, HTTP_UNAVAILABLE, "stopping\n");
         scrape_free(s);
+    }
+    while ((node = list_pop_front(&a->visitors)) != NULL) {
+        struct visitor *v = LIST_ENTRY(node, struct visitor, node);
+
+        admin_visit_cancel(&v->visit);
+        http_reply_send_text(v->reply, HTTP_UNAVAILABLE, "stopping\n");
+        mem_free(v);
     }
     mem_free(a);
 }

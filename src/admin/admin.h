@@ -15,7 +15,7 @@ struct trace;
 /*
  * Admin: what an operator sees over HTTP.
  *
- *   GET /metrics  counters and gauges in Prometheus' text format
+ *   GET /metrics  counters and gauges in Prometheus' text format; visit_priv.h says for whom
  *   GET /healthz  200 while the process runs
  *   GET /readyz   200 once it can serve, 503 before; in words why not, or what is refused
  *

@@ -48,6 +48,12 @@ X(CONNECTIONS_DROPPED, "dlog_connections_dropped_total", COUNTER, "", \
   "acks=0.") \
 X(CONNECTIONS_SLOW, "dlog_connections_slow_total", COUNTER, "", \
   "Dropped connections that sent a request too slowly while others waited for memory.") \
+X(LOGINS, "dlog_logins_total", COUNTER, "", \
+  "Logins with a password that succeeded, on all doors.") \
+X(LOGINS_FAILED, "dlog_logins_failed_total", COUNTER, "", \
+  "Logins that failed, and clients that sent a request without the login that they need.") \
+X(ACCESS_DENIED, "dlog_access_denied_total", COUNTER, "", \
+  "Operations that were refused because the user lacks the right.") \
 X(FETCH_SESSIONS, "dlog_fetch_sessions", GAUGE, "", "Incremental fetch sessions (KIP-227).") \
 X(PRODUCED_BYTES, "dlog_produced_bytes_total", COUNTER, "", \
   "Bytes of record batches accepted from producers.") \

@@ -133,6 +133,9 @@ static void put_requests(struct page *p, const struct broker_stats *stats)
     metrics_put_number(p, METRIC_CONNECTIONS_REFUSED, (int64_t)stats->connections_refused);
     metrics_put_number(p, METRIC_CONNECTIONS_DROPPED, (int64_t)stats->connections_dropped);
     metrics_put_number(p, METRIC_CONNECTIONS_SLOW, (int64_t)stats->connections_slow);
+    metrics_put_number(p, METRIC_LOGINS, (int64_t)stats->logins);
+    metrics_put_number(p, METRIC_LOGINS_FAILED, (int64_t)stats->logins_failed);
+    metrics_put_number(p, METRIC_ACCESS_DENIED, (int64_t)stats->denials);
     metrics_put_number(p, METRIC_FETCH_SESSIONS, (int64_t)c->fetch_sessions);
     metrics_put_number(p, METRIC_PRODUCED_BYTES, (int64_t)stats->bytes_in);
     metrics_put_number(p, METRIC_FETCHED_BYTES, (int64_t)stats->bytes_out);

@@ -70,8 +70,9 @@ static const struct grpc_method METHODS[] = {
     {.path = LOG "EndTransaction",
      .on_message = api_end_transaction,
      .on_cancel = api_errand_cancel},
-    {.path = HEALTH "Check", .on_message = api_health_check},
+    {.path = HEALTH "Check", .is_open = true, .on_message = api_health_check},
     {.path = HEALTH "Watch",
+     .is_open = true,
      .server_streams = true,
      .on_message = api_health_watch,
      .on_cancel = api_health_cancel},
@@ -117,6 +118,10 @@ static const struct grpc_method METHODS[] = {
      .on_end = api_reflection_end,
      .on_writable = api_reflection_writable},
 };
+
+/* It counts as a stream, so that a node that stops does not wait for it. */
+static const struct grpc_method GATE = {
+    .client_streams = true, .on_start = api_login, .on_cancel = api_login_cancel};
 
 struct api_listener {
     struct api *api;
@@ -197,6 +202,7 @@ static enum err listen_at(struct api *api, const struct api_options *options,
     listener->guard = tls_guards_find(options->guards, at->name);
     e = listener_open(api->shards[0].loop, &endpoint, &listening, &listener->listener);
     if (e == E_OK) {
+        broker_warn_if_open(api->broker, at, listener->guard);
         api->listener_count++;
         return E_OK;
     }
@@ -237,6 +243,8 @@ static enum err shard_open(struct api *api, int index)
         .ctx = shard,
         .on_connect = on_connect,
         .on_disconnect = on_disconnect,
+        .gate = &GATE,
+        .needs_login = tls_guard_wants_login,
         .message_bytes_max = MESSAGE_BYTES_MAX,
         .held_bytes_max = HELD_BYTES_MAX,
         .connections_max = CONNECTIONS_MAX,

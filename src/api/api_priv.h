@@ -112,6 +112,8 @@ void api_finish_message(struct grpc_call *call, int id, const void *message);
 
 /* ---- methods, as the table of api.c has them ---- */
 
+void api_login(struct grpc_call *call);
+void api_login_cancel(struct grpc_call *call);
 void api_health_check(struct grpc_call *call, struct slice message);
 void api_health_watch(struct grpc_call *call, struct slice message);
 void api_health_cancel(struct grpc_call *call);

@@ -11,6 +11,7 @@ module_sources = files(
   'fetch.c',
   'groups.c',
   'health.c',
+  'login.c',
   'member.c',
   'offsets.c',
   'produce.c',

@@ -1,5 +1,6 @@
 #include "broker/audit_priv.h"
 
+#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -17,39 +18,72 @@ static bool is_change(enum authorise_operation operation)
            operation == AUTHORISE_CLUSTER_ACTION;
 }
 
-static const char *resource_text(enum authorise_resource resource)
+const char *audit_resource_name(int resource)
 {
-    switch (resource) {
-    case AUTHORISE_TOPIC:
-        return "topic";
-    case AUTHORISE_GROUP:
-        return "group";
-    case AUTHORISE_TRANSACTIONAL_ID:
-        return "transactional-id";
-    case AUTHORISE_CLUSTER:
-        break;
+    static const char NAMES[META_ACL_RESOURCES][20] = {
+        "any", "any", "topic", "group", "cluster", "transactional-id", "delegation-token", "user"};
+
+    return NAMES[resource > 0 && resource < META_ACL_RESOURCES ? resource : 0];
+}
+
+const char *audit_operation_name(int operation)
+{
+    static const char NAMES[META_ACL_OPERATIONS][16] = {"any",
+                                                        "any",
+                                                        "All",
+                                                        "Read",
+                                                        "Write",
+                                                        "Create",
+                                                        "Delete",
+                                                        "Alter",
+                                                        "Describe",
+                                                        "ClusterAction",
+                                                        "DescribeConfigs",
+                                                        "AlterConfigs",
+                                                        "IdempotentWrite",
+                                                        "CreateTokens",
+                                                        "DescribeTokens",
+                                                        "TwoPhaseCommit"};
+
+    return NAMES[operation > 0 && operation < META_ACL_OPERATIONS ? operation : 0];
+}
+
+/* Count an item that does not fit. */
+static void list_add(struct audit *a, struct audit_list *list, const char *item)
+{
+    size_t left = sizeof(list->text) - list->size;
+    int size = snprintf(list->text + list->size, left, "%s%s", list->size > 0 ? "," : "", item);
+
+    if (size < 0 || (size_t)size >= left) {
+        list->text[list->size] = '\0';
+        a->more++;
+    } else {
+        list->size += (size_t)size;
     }
-    return "cluster";
 }
 
 void audit_note(struct audit *a, enum authorise_operation operation,
                 enum authorise_resource resource, struct slice name)
 {
-    size_t left;
-    int size;
+    char item[AUDIT_LIST_SIZE + 1];
 
     if (a == NULL || !is_change(operation))
         return;
-    left = sizeof(a->names) - a->size;
-    size = snprintf(a->names + a->size, left, "%s%s:%.*s", a->size > 0 ? "," : "",
-                    resource_text(resource), (int)(name.size < left ? name.size : left),
-                    name.size > 0 ? (const char *)name.at : "");
-    if (size < 0 || (size_t)size >= left) {
-        a->names[a->size] = '\0';
-        a->more++;
-    } else {
-        a->size += (size_t)size;
-    }
+    snprintf(item, sizeof(item), "%s:%.*s", audit_resource_name((int)resource), AUDIT_TEXT(name));
+    list_add(a, &a->names, item);
+}
+
+void audit_change(struct audit *a, const char *format, ...)
+{
+    char item[AUDIT_LIST_SIZE + 1];
+    va_list arguments;
+
+    if (a == NULL)
+        return;
+    va_start(arguments, format);
+    vsnprintf(item, sizeof(item), format, arguments);
+    va_end(arguments);
+    list_add(a, &a->changes, item);
 }
 
 void audit_trace(const struct request *req, const char *peer)
@@ -60,6 +94,42 @@ void audit_trace(const struct request *req, const char *peer)
                 TRACE_FIELDS(trace_text("api", req->api->name), trace_text("peer", peer),
                              trace_text("principal", session_principal(req->session)),
                              trace_slice("client_id", req->header.client_id),
-                             trace_text("resources", a->names), trace_i64("more", a->more),
-                             trace_text("error", wire_error_name(req->error_code))));
+                             trace_text("resources", a->names.text), trace_i64("more", a->more),
+                             trace_text("error", wire_error_name(req->error_code)),
+                             trace_text("changes", a->changes.text)));
+}
+
+void audit_login(struct broker_shard *shard, const struct audit_login *l)
+{
+    struct trace *trace = shard->broker->trace;
+
+    counter_add(l->refusal == NULL ? &shard->meter.logins : &shard->meter.logins_failed, 1);
+    if (l->refusal == NULL) {
+        if (trace_limit_pass(&shard->logins_limit, trace, TRACE_INFO, TRACE_AUDIT, "login"))
+            trace_event(trace, TRACE_INFO, TRACE_AUDIT, "login",
+                        TRACE_FIELDS(trace_text("user", l->user), trace_text("peer", l->peer),
+                                     trace_text("listener", l->listener),
+                                     trace_text("mechanism", l->mechanism)));
+    } else if (trace_limit_pass(&shard->failed_logins_limit, trace, TRACE_WARN, TRACE_AUDIT,
+                                "login_failed")) {
+        trace_event(trace, TRACE_WARN, TRACE_AUDIT, "login_failed",
+                    TRACE_FIELDS(trace_text("user", l->user), trace_text("peer", l->peer),
+                                 trace_text("listener", l->listener),
+                                 trace_text("mechanism", l->mechanism),
+                                 trace_text("reason", l->refusal)));
+    }
+}
+
+void audit_denial(struct broker_shard *shard, const struct audit_denial *d)
+{
+    struct trace *trace = shard->broker->trace;
+
+    counter_add(&shard->meter.denials, 1);
+    if (trace_limit_pass(&shard->denials_limit, trace, TRACE_WARN, TRACE_AUDIT, "access_denied"))
+        trace_event(trace, TRACE_WARN, TRACE_AUDIT, "access_denied",
+                    TRACE_FIELDS(trace_text("principal", d->principal), trace_text("peer", d->peer),
+                                 trace_text("api", d->api),
+                                 trace_text("operation", audit_operation_name((int)d->operation)),
+                                 trace_text("resource", audit_resource_name((int)d->resource)),
+                                 trace_slice("name", d->name)));
 }

@@ -14,14 +14,13 @@ struct authorise_rules authorise_rules_of(const struct config *config)
 {
     return (struct authorise_rules){.is_on = config_text(config, CONFIG_AUTHORIZER)[0] != 0,
                                     .allows_if_no_acl = config_bool(config, CONFIG_ALLOW_IF_NO_ACL),
-                                    .super_users = config_text(config, CONFIG_SUPER_USERS)};
+                                    .super_users = config_text(config, CONFIG_SUPER_USERS),
+                                    .metrics_users = config_text(config, CONFIG_METRICS_USERS)};
 }
 
 /* Names are separated by ';', because those of certificates have commas. */
-static bool is_super(const struct authorise_rules *rules, struct slice principal)
+static bool is_among(const char *at, struct slice principal)
 {
-    const char *at = rules->super_users;
-
     while (*at != 0) {
         size_t size = strcspn(at, ";");
         size_t blanks = strspn(at, " ");
@@ -51,19 +50,18 @@ static struct meta_user user_of(const struct request *req)
                               .host = host_of(session_peer(req->session))};
 }
 
-static bool judge(const struct request *req, const struct meta_user *user, int operation,
+static bool judge(const struct broker_shard *shard, const struct meta_user *user, int operation,
                   enum authorise_resource resource, struct slice name)
 {
-    const struct authorise_rules *rules = &req->shard->broker->rules;
-    enum meta_verdict verdict =
-        meta_judge(req->shard->image, user, (enum meta_acl_operation)operation,
-                   (enum meta_acl_resource)resource, name);
+    const struct authorise_rules *rules = &shard->broker->rules;
+    enum meta_verdict verdict = meta_judge(shard->image, user, (enum meta_acl_operation)operation,
+                                           (enum meta_acl_resource)resource, name);
 
     return verdict == META_ALLOWED || (verdict == META_NO_ACL && rules->allows_if_no_acl);
 }
 
-bool authorise(const struct request *req, enum authorise_operation operation,
-               enum authorise_resource resource, struct slice name)
+bool authorise_quietly(const struct request *req, enum authorise_operation operation,
+                       enum authorise_resource resource, struct slice name)
 {
     const struct authorise_rules *rules = &req->shard->broker->rules;
     struct meta_user user;
@@ -72,7 +70,41 @@ bool authorise(const struct request *req, enum authorise_operation operation,
     if (!rules->is_on)
         return true;
     user = user_of(req);
-    return is_super(rules, user.principal) || judge(req, &user, (int)operation, resource, name);
+    return is_among(rules->super_users, user.principal) ||
+           judge(req->shard, &user, (int)operation, resource, name);
+}
+
+/* Returns false. */
+static bool deny(const struct request *req, enum authorise_operation operation,
+                 enum authorise_resource resource, struct slice name)
+{
+    audit_denial(req->shard, &(struct audit_denial){.peer = session_peer(req->session),
+                                                    .principal = session_principal(req->session),
+                                                    .api = req->api->name,
+                                                    .operation = operation,
+                                                    .resource = resource,
+                                                    .name = name});
+    return false;
+}
+
+bool authorise(const struct request *req, enum authorise_operation operation,
+               enum authorise_resource resource, struct slice name)
+{
+    return authorise_quietly(req, operation, resource, name) ||
+           deny(req, operation, resource, name);
+}
+
+bool authorise_cluster_quietly(const struct request *req, enum authorise_operation operation)
+{
+    return authorise_quietly(req, operation, AUTHORISE_CLUSTER, slice_of_text(CLUSTER));
+}
+
+bool authorise_either(const struct request *req, enum authorise_operation operation,
+                      struct slice topic)
+{
+    return authorise_quietly(req, operation, AUTHORISE_TOPIC, topic) ||
+           authorise_cluster_quietly(req, operation) ||
+           deny(req, operation, AUTHORISE_TOPIC, topic);
 }
 
 bool authorise_cluster(const struct request *req, enum authorise_operation operation)
@@ -89,7 +121,7 @@ bool authorise_any(const struct request *req, enum authorise_operation operation
     if (!rules->is_on)
         return true;
     user = user_of(req);
-    return is_super(rules, user.principal) ||
+    return is_among(rules->super_users, user.principal) ||
            meta_judge_any(req->shard->image, &user, (enum meta_acl_operation)operation,
                           (enum meta_acl_resource)resource, rules->allows_if_no_acl);
 }
@@ -107,11 +139,38 @@ int32_t authorise_operations(const struct request *req, enum authorise_resource 
     if (!rules->is_on)
         return ALL[resource];
     user = user_of(req);
-    if (is_super(rules, user.principal))
+    if (is_among(rules->super_users, user.principal))
         return ALL[resource];
     for (int operation = META_ACL_READ; operation < META_ACL_OPERATIONS; operation++) {
-        if ((ALL[resource] & 1 << operation) != 0 && judge(req, &user, operation, resource, name))
+        if ((ALL[resource] & 1 << operation) != 0 &&
+            judge(req->shard, &user, operation, resource, name))
             allowed |= 1 << operation;
     }
     return allowed;
+}
+
+bool broker_enforces_rights(const struct broker *broker)
+{
+    return broker->rules.is_on;
+}
+
+bool broker_may_read_metrics(const struct broker *broker, int shard, const char *principal,
+                             const char *peer)
+{
+    const struct authorise_rules *rules = &broker->rules;
+    const struct meta_user user = {.principal = slice_of_text(principal), .host = host_of(peer)};
+    const struct audit_denial denial = {.peer = peer,
+                                        .principal = principal,
+                                        .api = "/metrics",
+                                        .operation = AUTHORISE_DESCRIBE,
+                                        .resource = AUTHORISE_CLUSTER,
+                                        .name = slice_of_text(CLUSTER)};
+    struct broker_shard *at = &broker->shards[shard];
+
+    if (!rules->is_on || is_among(rules->super_users, user.principal) ||
+        is_among(rules->metrics_users, user.principal) ||
+        (at->is_caught_up && judge(at, &user, AUTHORISE_DESCRIBE, AUTHORISE_CLUSTER, denial.name)))
+        return true;
+    audit_denial(at, &denial);
+    return false;
 }

@@ -40,17 +40,28 @@ enum authorise_resource {
 struct authorise_rules {
     bool is_on;
     bool allows_if_no_acl;
-    const char *super_users; /* borrowed */
+    const char *super_users; /* borrowed, like the next */
+    const char *metrics_users;
 };
 
 struct authorise_rules authorise_rules_of(const struct config *config);
 
-/* May whoever sent `req` do `operation` on the resource called `name`? */
+/* May whoever sent `req` do `operation` on the resource called `name`? A no is audited. */
 bool authorise(const struct request *req, enum authorise_operation operation,
                enum authorise_resource resource, struct slice name);
 
 /* The same for the cluster as a whole. */
 bool authorise_cluster(const struct request *req, enum authorise_operation operation);
+
+/* The same for a topic, where that right on the cluster is enough, too. */
+bool authorise_either(const struct request *req, enum authorise_operation operation,
+                      struct slice topic);
+
+/* Where a no refuses nothing that was asked for: a list leaves something out, or another right will
+ * do. */
+bool authorise_quietly(const struct request *req, enum authorise_operation operation,
+                       enum authorise_resource resource, struct slice name);
+bool authorise_cluster_quietly(const struct request *req, enum authorise_operation operation);
 
 /* May it be done to any resource of that kind? */
 bool authorise_any(const struct request *req, enum authorise_operation operation,

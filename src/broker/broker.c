@@ -46,6 +46,7 @@ enum err broker_open_with(const struct broker_options *options, const struct han
     b->pool = options->pool;
     b->cleaner_pool = options->cleaner_pool;
     b->reader_pool = options->reader_pool;
+    b->login_pool = options->login_pool;
     b->guards = options->guards;
     b->on_ready = options->on_ready;
     b->on_ready_ctx = options->on_ready_ctx;
@@ -276,12 +277,10 @@ static void advertised_fill(struct broker *b, const struct config_listener *name
     }
 }
 
-/* Without certificates of clients, whoever reaches the port may read and delete everything. */
-static void exposure_warn(struct broker *b, const struct broker_listener *listener)
+void broker_warn_if_open(const struct broker *b, const struct config_listener *at,
+                         const struct tls_guard *guard)
 {
-    const struct config_listener *at = &listener->at;
-
-    if (!config_host_is_loopback(at->host) && !tls_guard_knows_all(listener->guard))
+    if (!config_host_is_loopback(at->host) && !tls_guard_knows_all(guard))
         trace_event(b->trace, TRACE_WARN, TRACE_BROKER, "listener_without_authentication",
                     TRACE_FIELDS(trace_text("listener", at->name), trace_text("host", at->host),
                                  trace_i64("port", at->port),
@@ -322,7 +321,7 @@ enum err broker_listen(struct broker *b, struct report *report)
             wanted[i].port = named_port(b, wanted[i].name);
         e = listener_bind(b, &wanted[i], listener);
         if (e == E_OK) {
-            exposure_warn(b, listener);
+            broker_warn_if_open(b, &listener->at, listener->guard);
             b->listener_count++;
         } else if (e == E_INVAL && named_port(b, wanted[i].name) != 0) {
             e = E_OK; /* another address of it works */
@@ -555,9 +554,14 @@ void broker_stats(const struct broker *b, struct broker_stats *stats_out)
         .start_ms = atomic_load_explicit(&b->start_ms, memory_order_relaxed),
     };
 
-    for (int i = 0; i < b->shard_count; i++) {
+    for (int i = 0; i <= b->shard_count; i++) {
         const struct meter *meter = &b->shards[i].meter;
 
+        stats.logins += counter_get(&meter->logins);
+        stats.logins_failed += counter_get(&meter->logins_failed);
+        stats.denials += counter_get(&meter->denials);
+        if (i == b->shard_count)
+            break; /* the rest is about clients, and the door has none */
         stats.connections_opened += counter_get(&meter->connections_opened);
         stats.connections_refused += counter_get(&meter->connections_refused);
         stats.connections_dropped += counter_get(&meter->connections_dropped);

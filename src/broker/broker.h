@@ -9,6 +9,8 @@
 #include "wire/api.h"
 
 struct config;
+struct config_listener;
+struct tls_guard;
 struct loop;
 struct meter_api;
 struct os;
@@ -40,6 +42,7 @@ struct broker_options {
     struct os_pool *pool;         /* for syncs; may be NULL */
     struct os_pool *cleaner_pool; /* for compaction; NULL: none */
     struct os_pool *reader_pool;  /* for fetches that wait for a disk; NULL: the shard does */
+    struct os_pool *login_pool;   /* checks passwords; NULL only where no listener asks for one */
     struct loop *controller_loop; /* of the quorum; NULL: it serves no other nodes */
     struct tls_guards *guards;    /* of the listeners; NULL: all are plain */
     struct loop *const *loops;
@@ -93,6 +96,17 @@ const char *broker_unready_text(const struct broker *broker);
 /* It serves, but refuses records for a reason of its disks; NULL: it does not. */
 const char *broker_refusal_text(const struct broker *broker);
 
+/* One line about a listener beyond loopback that asks neither for a login nor for a certificate. */
+void broker_warn_if_open(const struct broker *broker, const struct config_listener *at,
+                         const struct tls_guard *guard);
+
+/* Any thread: is authorizer.class.name set? */
+bool broker_enforces_rights(const struct broker *broker);
+
+/* On the loop of that shard: is that user among metrics.users, or may it describe the cluster? */
+bool broker_may_read_metrics(const struct broker *broker, int shard, const char *principal,
+                             const char *peer);
+
 /* ---- for metrics; any thread ---- */
 
 struct broker_stats {
@@ -101,6 +115,9 @@ struct broker_stats {
     uint64_t connections_refused;
     uint64_t connections_dropped;
     uint64_t connections_slow;
+    uint64_t logins;
+    uint64_t logins_failed;
+    uint64_t denials;
     uint64_t bytes_in;
     uint64_t bytes_out;
     uint64_t throttled_ms;

@@ -36,6 +36,7 @@ struct broker {
     struct os_pool *pool;
     struct os_pool *cleaner_pool; /* for compaction; NULL: none */
     struct os_pool *reader_pool;  /* for fetches that wait for a disk; NULL: the shard does */
+    struct os_pool *login_pool;   /* for passwords */
     struct tls_guards *guards;    /* of the listeners; NULL: all are plain */
     int32_t node_id;
 

@@ -25,6 +25,8 @@ bool door_has_name(const struct broker *broker, const char *listener_name)
 bool door_add_default(const struct broker *broker, struct config_listener *wanted, size_t *count)
 {
     const struct net_endpoint *own = quorum_own_endpoint(controller_quorum(broker->controller));
+    struct slice name = slice_of_text("CONTROLLER");
+    size_t pos = 0;
 
     for (size_t i = 0; i < *count; i++) {
         if (door_has_name(broker, wanted[i].name))
@@ -32,7 +34,9 @@ bool door_add_default(const struct broker *broker, struct config_listener *wante
     }
     if (*count == CONFIG_LISTENERS_MAX || own->port == 0)
         return false;
-    wanted[*count] = (struct config_listener){.name = "CONTROLLER", .port = own->port};
+    wanted[*count] = (struct config_listener){.port = own->port};
+    config_list_next(config_text(broker->config, CONFIG_CONTROLLER_LISTENERS), &pos, &name);
+    slice_to_text(name, wanted[*count].name, sizeof(wanted[*count].name)); /* and so its protocol */
     memcpy(wanted[*count].host, own->host, sizeof(wanted[*count].host));
     ++*count;
     return true;

@@ -45,13 +45,16 @@ struct meter {
     struct counter connections_refused;
     struct counter connections_dropped; /* because of what the client sent, or for want of memory */
     struct counter connections_slow;    /* of them, those that held memory others waited for */
-    struct counter bytes_in;            /* records accepted by produce */
-    struct counter bytes_out;           /* records sent by fetch */
-    struct counter throttled_ms;        /* that producers were told to wait for a full disk */
-    struct counter quota_ms;            /* that clients had to wait for their quotas */
-    struct counter crc_errors;          /* batches of producers whose checksum is wrong */
-    struct counter damaged_reads;       /* fetches of a damaged range */
-    struct counter cold_reads;          /* fetches of partitions that waited for a disk */
+    struct counter logins;              /* that succeeded */
+    struct counter logins_failed;
+    struct counter denials;       /* for want of a right */
+    struct counter bytes_in;      /* records accepted by produce */
+    struct counter bytes_out;     /* records sent by fetch */
+    struct counter throttled_ms;  /* that producers were told to wait for a full disk */
+    struct counter quota_ms;      /* that clients had to wait for their quotas */
+    struct counter crc_errors;    /* batches of producers whose checksum is wrong */
+    struct counter damaged_reads; /* fetches of a damaged range */
+    struct counter cold_reads;    /* fetches of partitions that waited for a disk */
 };
 
 /* Of one topic, as its clients see it; see struct topic_settings. */

@@ -5,7 +5,9 @@
 #include "base/mem.h"
 #include "broker/broker_priv.h"
 #include "client/client.h"
+#include "tls/guard.h"
 #include "trace/trace.h"
+#include "wire/api_versions.h"
 #include "wire/describe_cluster.h"
 
 enum { REACH_MS = 5000 };
@@ -16,6 +18,7 @@ struct broker_reach {
     struct list_node node;
     struct client *client;
     struct client_call call;
+    struct wire_api_versions_request versions;
     struct wire_describe_cluster_request request;
 };
 
@@ -45,7 +48,8 @@ static void on_answer(struct client_call *call)
     if (call->err != E_OK)
         warn(r, "clients are told to connect there, and this machine cannot: see "
                 "advertised.listeners");
-    else if (!slice_equal_text(answer->cluster_id, controller_cluster_id(r->broker->controller)))
+    else if (call->key == WIRE_DESCRIBE_CLUSTER_KEY &&
+             !slice_equal_text(answer->cluster_id, controller_cluster_id(r->broker->controller)))
         warn(r, "clients are told to connect there, and another cluster answers: see "
                 "advertised.listeners");
     reach_free(r);
@@ -75,7 +79,7 @@ static void ask(struct broker *b, const struct broker_listener *listener)
 {
     const struct config_listener *at = &listener->advertised;
     const struct client_options options = {
-        .loop = b->shards[0].loop, .pool = b->pool, .client_id = "dlog-reach"};
+        .loop = b->shards[0].loop, .pool = b->pool, .client_id = "dlog-reach", .skips_login = true};
     struct net_endpoint to = {.port = at->port, .guard = listener->guard};
     struct broker_reach *r = mem_alloc_zero(sizeof(*r));
 
@@ -94,6 +98,13 @@ static void ask(struct broker *b, const struct broker_listener *listener)
                                    .timeout_ms = REACH_MS,
                                    .request = &r->request,
                                    .done = on_answer};
+    if (tls_guard_wants_login(listener->guard)) { /* we have no password of a client */
+        r->versions = (struct wire_api_versions_request){
+            .client_software_name = slice_of_text("dlogd"),
+            .client_software_version = slice_of_text(DLOG_VERSION)};
+        r->call.key = WIRE_API_VERSIONS_KEY;
+        r->call.request = &r->versions;
+    }
     client_send(r->client, &r->call);
 }
 

@@ -1,11 +1,13 @@
 #include "broker/session_priv.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "base/bytes.h"
 #include "base/mem.h"
 #include "base/reader.h"
 #include "broker/advertise_priv.h"
+#include "broker/audit_priv.h"
 #include "broker/broker_priv.h"
 #include "broker/dispatch_priv.h"
 #include "broker/request_priv.h"
@@ -16,6 +18,7 @@
 #include "net/loop.h"
 #include "os/file.h"
 #include "os/os.h"
+#include "tls/guard.h"
 #include "trace/trace.h"
 
 enum {
@@ -153,6 +156,73 @@ static void request_hold(struct session *s, struct request *req, size_t bytes)
     s->held_bytes += bytes;
 }
 
+/* ---- before the login ---- */
+
+static void login_refuse(struct session *s, const char *reason)
+{
+    audit_login(s->shard, &(struct audit_login){.peer = conn_peer(s->conn),
+                                                .listener = s->listener->at.name,
+                                                .refusal = reason});
+    s->is_closing = true;
+    conn_close(s->conn);
+}
+
+static void login_late(struct loop_timer *timer)
+{
+    login_refuse(LIST_ENTRY(timer, struct session_login, timer)->session,
+                 "the client did not log in within a minute");
+}
+
+static void login_begin(struct session *s)
+{
+    struct loop *loop = s->shard->loop;
+
+    s->login = mem_must_alloc(sizeof(*s->login));
+    s->login->session = s;
+    s->login->mechanism = SASL_MECHANISMS;
+    s->login->timer.fire = login_late;
+    sasl_server_init(&s->login->scram);
+    loop_timer_start(loop, &s->login->timer, loop_now_ms(loop) + SESSION_LOGIN_MS);
+}
+
+static void login_end(struct session *s)
+{
+    if (s->login == NULL)
+        return;
+    loop_timer_stop(s->shard->loop, &s->login->timer);
+    sasl_server_release(&s->login->scram);
+    mem_free(s->login);
+    s->login = NULL;
+}
+
+void session_logged_in(struct session *s, const char *principal)
+{
+    size_t size = strlen(principal) + 1;
+
+    s->principal = memcpy(mem_must_alloc(size), principal, size);
+    s->quota_limits.is_known = false; /* those were of nobody */
+    login_end(s);
+}
+
+/* Is it the turn of that request? If not, the connection ends. */
+static bool login_admits(struct session *s, const struct wire_request_header *header)
+{
+    const struct wire_api *api = wire_api_find(header->api_key);
+    int16_t key = header->api_key;
+    char reason[160];
+
+    if (++s->login->request_count <= SESSION_LOGIN_REQUESTS_MAX &&
+        (s->login->mechanism == SASL_MECHANISMS
+             ? key == WIRE_API_API_VERSIONS || key == WIRE_API_SASL_HANDSHAKE
+             : key == WIRE_API_SASL_AUTHENTICATE))
+        return true;
+    snprintf(reason, sizeof(reason), "%s before the login: set security.protocol=%s in the client",
+             api == NULL ? "a request" : api->name,
+             tls_guard_is_on(s->listener->guard) ? "SASL_SSL" : "SASL_PLAINTEXT");
+    login_refuse(s, reason);
+    return false;
+}
+
 /* ---- order ---- */
 
 /* Would the request that begins at `at` see too little? Then it waits where it is. */
@@ -165,9 +235,12 @@ static bool must_wait(const struct session *s, const uint8_t *at, size_t size)
 
 static void change_begin(struct session *s, struct request *req)
 {
-    /* Nodes of the cluster send side by side what has nothing to do with each other. */
-    if (req->handler == NULL || (req->handler->facts & CHANGES) == 0 ||
-        s->shard->serves == WIRE_ON_CONTROLLER)
+    /*
+     * Each step of a login is a change. Later, nodes of the cluster send side by side what has
+     * nothing to do with each other.
+     */
+    if (s->login == NULL && (req->handler == NULL || (req->handler->facts & CHANGES) == 0 ||
+                             s->shard->serves == WIRE_ON_CONTROLLER))
         return;
     req->is_change = true;
     s->change_count++;
@@ -260,18 +333,25 @@ void session_dispatch(struct session *s, struct request *req)
 /* Decode the header and start the handler. Returns false when the session is closing. */
 static bool request_start(struct session *s, uint8_t *at, size_t size)
 {
-    struct request *req = request_new(s->shard);
+    struct wire_request_header header = {.api_key = WIRE_API_SASL_AUTHENTICATE};
     struct reader r = reader_init(at, size);
+    struct request *req;
 
+    if (s->login != NULL && s->login->is_raw) {
+        /* With its size in front, the frame is the body of that request's version 0. */
+        r = reader_init(at - FRAME_PREFIX_SIZE, FRAME_PREFIX_SIZE + size);
+    } else if (wire_request_header_decode(&r, &header) != E_OK) {
+        session_close(s, "not a Kafka request");
+        return false;
+    }
+    if (s->login != NULL && !login_admits(s, &header))
+        return false;
+    req = request_new(s->shard);
     if (req == NULL) {
         session_close(s, "out of memory");
         return false;
     }
-    if (wire_request_header_decode(&r, &req->header) != E_OK) {
-        request_free(req);
-        session_close(s, "not a Kafka request");
-        return false;
-    }
+    req->header = header;
     req->arena.max = REQUEST_ARENA_BYTES_MAX;
     req->api = wire_api_find(req->header.api_key);
     req->handler = dispatch_find(s->shard, req->api);
@@ -302,6 +382,15 @@ static size_t on_data(struct conn *conn, void *ctx, uint8_t *at, size_t size)
             break;
         if (frame_size < 0 || frame_size > s->shard->frame_bytes_max) {
             session_close(s, "frame size out of range");
+            return size;
+        }
+        if (s->login != NULL && s->change_count > 0) { /* it may be in by the next frame */
+            s->is_held = true;
+            flow_update(s);
+            break;
+        }
+        if (s->login != NULL && frame_size > SESSION_LOGIN_FRAME_BYTES_MAX) {
+            login_refuse(s, "a request of more than 8 KiB before the login");
             return size;
         }
         if (reader_left(&r) < (size_t)frame_size) {
@@ -354,6 +443,8 @@ static void on_close(struct conn *conn, void *ctx, enum err why)
         controller_doubt(s->shard->broker->controller, s->broker_id);
     shard_remove_session(s->shard, s);
     replica_early_release(&s->early);
+    login_end(s);
+    mem_free(s->principal);
     mem_free(s->software);
     mem_free(s);
 }
@@ -396,5 +487,7 @@ void session_open(const struct accepted *accepted)
     }
     broker_advertise(s);
     conn_expect(s->conn, FRAME_PREFIX_SIZE);
+    if (tls_guard_wants_login(options.guard))
+        login_begin(s);
     shard_add_session(shard, s);
 }

@@ -10,6 +10,7 @@
 #include "net/loop.h"
 #include "net/origin.h"
 #include "replica/early.h"
+#include "sasl/server.h"
 
 struct accepted;
 struct broker_listener;
@@ -37,12 +38,37 @@ enum {
     SESSION_UNSENT_BYTES_SMALL = 64 * 1024, /* may wait whatever others leave unread */
 };
 
+/*
+ * Where the listener asks for a login, a session takes only what that needs, one small request at a
+ * time and for a limited time:
+ *
+ *     ApiVersions, a few times -> SaslHandshake -> SaslAuthenticate, once or twice
+ */
+enum {
+    SESSION_LOGIN_FRAME_BYTES_MAX = 8 * 1024,
+    SESSION_LOGIN_REQUESTS_MAX = 8,
+    SESSION_LOGIN_MS = 60 * 1000, /* a handshake of TLS included */
+};
+
+struct session_login {
+    struct session *session;
+    struct loop_timer timer;
+    int request_count;
+    enum sasl_mechanism mechanism; /* SASL_MECHANISMS: there was no handshake yet */
+    bool is_raw;                   /* after its version 0, messages are frames without a header */
+    bool is_challenged;            /* of SCRAM, like all that follows */
+    bool is_unknown;               /* the user */
+    struct sasl_server scram;
+};
+
 struct session {
     struct list_node node; /* in its shard */
     struct broker_shard *shard;
     struct conn *conn;                      /* NULL: closed, or of another door */
     const char *guest;                      /* of another door: its client's address */
     const char *guest_principal;            /* and who that is */
+    struct session_login *login;            /* NULL: none is asked for, or it is done */
+    char *principal;                        /* who logged in; NULL: nobody */
     const struct broker_listener *listener; /* that it came in through */
     struct broker_peer *peer;               /* by which it is counted; may be NULL */
     char *software; /* name and version of the client, a C string each; NULL: it did not say */
@@ -90,10 +116,13 @@ static inline const char *session_peer(const struct session *session)
 static inline const char *session_principal(const struct session *session)
 {
     if (session != NULL && session->conn != NULL)
-        return conn_principal(session->conn);
+        return session->principal != NULL ? session->principal : conn_principal(session->conn);
     return session == NULL || session->guest_principal == NULL ? "User:ANONYMOUS"
                                                                : session->guest_principal;
 }
+
+/* The login has succeeded: all requests are taken from now on. `principal` is copied. */
+void session_logged_in(struct session *session, const char *principal);
 
 /* Run the handler; how long it holds the thread counts where a quota limits that (KIP-124). */
 void session_dispatch(struct session *session, struct request *req);

@@ -535,6 +535,9 @@ enum err shard_init(struct broker *broker, int index, struct loop *loop)
     trace_limit_init(&shard->refused_limit, TRACES_MAX, TRACES_MS);
     trace_limit_init(&shard->slow_limit, TRACES_MAX, TRACES_MS);
     trace_limit_init(&shard->timestamps_limit, TRACES_MAX, TRACES_MS);
+    trace_limit_init(&shard->logins_limit, AUDIT_LOGINS_MAX, AUDIT_LIMIT_MS);
+    trace_limit_init(&shard->failed_logins_limit, AUDIT_REFUSALS_MAX, AUDIT_LIMIT_MS);
+    trace_limit_init(&shard->denials_limit, AUDIT_REFUSALS_MAX, AUDIT_LIMIT_MS);
     e = shard_settings_open(shard);
     if (e != E_OK)
         return e;
@@ -597,6 +600,7 @@ void shard_close(struct broker_shard *shard)
     shard_producer_ids_release(shard);
     shard_nodes_close(shard);
     fetch_sessions_free(shard->fetch_sessions);
+    mem_free(shard->logins);
     settings_release(shard);
     meter_release(&shard->meter);
     meta_delta_release(&shard->delta);

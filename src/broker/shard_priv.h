@@ -21,6 +21,7 @@
 #include "wire/error.h"
 
 struct broker;
+struct broker_logins;
 struct broker_peer;
 struct config;
 struct config_topic;
@@ -82,6 +83,7 @@ struct broker_shard {
     struct buf joined;               /* for answers to other doors, files and all */
     bool validates_compressed;       /* log.validate.compressed */
     struct fetch_sessions *fetch_sessions;
+    struct broker_logins *logins; /* login.c: passwords being checked; NULL: none came yet */
     struct shard_producer_ids producer_ids;
     struct map_u64 nodes; /* other brokers that it talks to: nodes_priv.h */
     int relay_line_count; /* of guests' requests that wait there: relay_priv.h */
@@ -97,6 +99,9 @@ struct broker_shard {
     struct trace_limit refused_limit;
     struct trace_limit slow_limit;
     struct trace_limit timestamps_limit;
+    struct trace_limit logins_limit;
+    struct trace_limit failed_logins_limit;
+    struct trace_limit denials_limit;
 
     struct meter meter;
     struct replica_stats background;

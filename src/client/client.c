@@ -276,7 +276,7 @@ bool client_take_answer(struct client *client, struct slice frame)
     client->sent_count--;
     client->sent_bytes -= sent.size;
     if (client->state == CLIENT_GREETING)
-        is_good = client_path_greeted(client, &r) == E_OK;
+        is_good = client_path_greeted(client, sent.key, &r) == E_OK;
     else if (sent.call != NULL)
         is_good = answer_call(client, &sent, &r);
     arena_clear(&client->arena);

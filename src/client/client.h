@@ -33,9 +33,10 @@ struct trace;
  * Lifetime: client_open .. client_close.
  *
  * The connection is made for the first call, and again for the next one after it was lost; between
- * failed attempts there is a pause that grows to CLIENT_PAUSE_MS_MAX. ApiVersions is asked first;
- * each request goes in the highest version that both sides know. Requests are pipelined and
- * answered in order: one that is answered late holds up those behind it.
+ * failed attempts there is a pause that grows to CLIENT_PAUSE_MS_MAX. ApiVersions is asked first,
+ * and a login follows where the listener asks for one. Each request goes in the highest version
+ * that both sides know. Requests are pipelined and answered in order: one that is answered late
+ * holds up those behind it.
  *
  * Invariants
  *   (1) every call ends once: done(), or client_cancel()
@@ -72,6 +73,7 @@ struct client_options {
     struct client_meter *meter; /* may be NULL; else borrowed until client_close */
     struct net_budget *budget;  /* of receive buffers; may be NULL */
     const char *client_id;      /* a constant */
+    bool skips_login;           /* also where one is asked for: only ApiVersions is served then */
     size_t send_bytes_max;      /* 0: CLIENT_SEND_BYTES_DEFAULT */
     size_t answer_bytes_max; /* 0: CLIENT_ANSWER_BYTES_DEFAULT; a larger one ends the connection */
 };

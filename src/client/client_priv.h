@@ -14,6 +14,8 @@
  *      |                  +----------------------+-----------------+--> PAUSED              |
  *      +--------------------------------- time is over ------------------+                  |
  *      +---------------------------------- lost --------------------------------------------+
+ *
+ * Where the listener asks for a login, that is a part of GREETING, after ApiVersions.
  */
 enum client_state {
     CLIENT_IDLE,
@@ -65,6 +67,8 @@ struct client {
     int pause_ms; /* after the next failure */
     struct loop_timer timer;
     struct client_versions versions[CLIENT_APIS_MAX];
+    struct client_login *login; /* NULL: none is under way */
+    bool is_refusal_told;       /* since the last login that worked */
 
     struct list_node waiting; /* calls in line */
     struct list_node refused; /* calls that end with the err they have, soon */
@@ -112,8 +116,27 @@ void client_path_close(struct client *client);
 /* Drop the connection; calls that were sent end with E_CLOSED. */
 void client_path_drop(struct client *client);
 
-/* The answer to ApiVersions. */
-NODISCARD enum err client_path_greeted(struct client *client, struct reader *r);
+/* An answer during the greeting. E_DENIED: the login failed. */
+NODISCARD enum err client_path_greeted(struct client *client, int16_t key, struct reader *r);
+
+/*
+ * login.c: the start of a login, and each answer to a request of it.
+ *
+ *   E_AGAIN   `next_out` is to be sent; it is valid until the next call
+ *   E_OK      logged in
+ *   E_DENIED  refused, and the trace says why
+ */
+enum { CLIENT_LOGIN_VERSION = 1 }; /* of both APIs; every Kafka since 2.2 knows it */
+
+struct client_greeting {
+    int16_t key;
+    const void *request;
+};
+
+NODISCARD enum err client_login_begin(struct client *client, struct client_greeting *next_out);
+NODISCARD enum err client_login_take(struct client *client, int16_t key, struct reader *r,
+                                     struct client_greeting *next_out);
+void client_login_end(struct client *client);
 
 /* lookup.c */
 

@@ -1,1 +1,1 @@
-module_sources = files('client.c', 'lookup.c', 'path.c')
+module_sources = files('client.c', 'login.c', 'lookup.c', 'path.c')

@@ -1,12 +1,13 @@
 #include <string.h>
 
 #include "client/client_priv.h"
+#include "tls/guard.h"
 #include "wire/api.h"
 #include "wire/api_versions.h"
 #include "wire/error.h"
 
 enum {
-    CONNECT_MS_MAX = 2000, /* of one attempt, to the answer to ApiVersions */
+    CONNECT_MS_MAX = 2000, /* of one attempt, to the end of the greeting */
     GREETING_VERSION = 3,  /* what every Kafka since 2.4 knows */
     PREFIX_SIZE = 4,
 };
@@ -29,6 +30,7 @@ static void detach(struct client *client)
 {
     struct conn *conn = client->conn;
 
+    client_login_end(client);
     client->conn = NULL; /* its on_close is none of our business any more */
     if (conn != NULL)
         conn_abort(conn); /* what is asked again must not come twice */
@@ -42,7 +44,7 @@ static void fail_attempt(struct client *client, enum err e)
     bool is_refused = e == E_CLOSED && client->state != CLIENT_GREETING;
 
     detach(client);
-    client->sent_count = 0; /* at most our own ApiVersions */
+    client->sent_count = 0; /* at most a request of the greeting */
     client->sent_bytes = 0;
     if (client->address_next < client->address_count) {
         connect_next(client);
@@ -84,7 +86,8 @@ static size_t on_data(struct conn *conn, void *ctx, uint8_t *at, size_t size)
     counter_add(&client->meter->bytes_in, PREFIX_SIZE + frame);
     client_ref(client);
     if (!client_take_answer(client, slice_of(at + PREFIX_SIZE, frame)) && !client->is_closed) {
-        trace_path(client, TRACE_WARN, "answer_refused", E_CORRUPT);
+        if (!client->is_refusal_told)
+            trace_path(client, TRACE_WARN, "answer_refused", E_CORRUPT);
         client_path_drop(client);
     }
     client_unref(client);
@@ -159,7 +162,7 @@ void client_path_found(struct client *client, const struct net_endpoint *address
         connect_next(client);
 }
 
-enum err client_path_greeted(struct client *client, struct reader *r)
+static enum err versions_take(struct client *client, struct reader *r)
 {
     struct wire_api_versions_response answer;
     struct reader first = *r;
@@ -177,6 +180,23 @@ enum err client_path_greeted(struct client *client, struct reader *r)
             client->versions[key] = (struct client_versions){answer.api_keys[i].min_version,
                                                              answer.api_keys[i].max_version};
     }
+    return E_OK;
+}
+
+enum err client_path_greeted(struct client *client, int16_t key, struct reader *r)
+{
+    bool is_versions = key == WIRE_API_VERSIONS_KEY;
+    struct client_greeting next = {0};
+    enum err e = is_versions ? versions_take(client, r) : client_login_take(client, key, r, &next);
+
+    if (e == E_OK && is_versions && tls_guard_wants_login(client->to.guard) &&
+        !client->options.skips_login)
+        e = client_login_begin(client, &next);
+    if (e != E_OK)
+        return e == E_AGAIN ? client_queue(client, next.key, CLIENT_LOGIN_VERSION, next.request)
+                            : e;
+    client_login_end(client);
+    client->is_refusal_told = false;
     loop_timer_stop(client->options.loop, &client->timer);
     client->state = CLIENT_READY;
     client->pause_ms = CLIENT_PAUSE_MS_MIN;

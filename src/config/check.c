@@ -2,6 +2,7 @@
 
 #include "config/config.h"
 #include "config/listener.h"
+#include "config/login.h"
 
 /* What settings have to be together, once each has a value that it may have. */
 
@@ -54,22 +55,6 @@ static enum err check_advertised(const struct config *c, struct report *report)
     return e;
 }
 
-/* What a listener would promise and nobody keep; NULL: nothing. */
-static const char *protocol_fault(const struct config *c, const char *name)
-{
-    switch (config_listener_protocol(c, name)) {
-    case CONFIG_PLAINTEXT:
-    case CONFIG_SSL:
-        return NULL;
-    case CONFIG_SASL_PLAINTEXT:
-    case CONFIG_SASL_SSL:
-        return "would need SASL, which dlogd does not have: it serves PLAINTEXT and SSL";
-    case CONFIG_PROTOCOL_COUNT:
-        break;
-    }
-    return "has a protocol in listener.security.protocol.map that is neither PLAINTEXT nor SSL";
-}
-
 /* Clients must have somewhere to connect, unless nothing here is for them. */
 static enum err check_listeners(const struct config *c, struct report *report)
 {
@@ -78,18 +63,10 @@ static enum err check_listeners(const struct config *c, struct report *report)
     size_t count = 0;
     bool is_broker = (config_choice(c, CONFIG_PROCESS_ROLES) & CONFIG_ROLE_BROKER) != 0;
     bool has_clients = false;
-    const char *fault;
     enum err e = config_listeners_parse(config_text(c, CONFIG_LISTENERS), at, &count, report);
 
-    for (size_t i = 0; i < count && e == E_OK; i++) {
+    for (size_t i = 0; i < count && e == E_OK; i++)
         has_clients = has_clients || !config_list_has(for_nodes, slice_of_text(at[i].name));
-        fault = protocol_fault(c, at[i].name);
-        if (fault == NULL)
-            continue;
-        report_set(report, "setting listeners: %s://%s:%u %s", at[i].name, at[i].host,
-                   (unsigned)at[i].port, fault);
-        e = E_INVAL;
-    }
     if (e == E_OK && has_clients != is_broker) {
         report_set(report,
                    is_broker ? "setting listeners: there is none that clients can connect to"
@@ -118,6 +95,56 @@ static enum err check_between(const struct config *c, struct report *report)
     }
     report_set(report, "setting security.inter.broker.protocol: no listener speaks %s", wanted);
     return E_INVAL;
+}
+
+/* Does this node connect to that listener of other nodes? `is_first`: in `listeners`. */
+static bool is_for_nodes(const struct config *c, const char *name, bool is_first)
+{
+    const char *between = config_text(c, CONFIG_INTER_BROKER_LISTENER);
+
+    if (strchr(config_text(c, CONFIG_QUORUM_VOTERS), ',') == NULL &&
+        (config_choice(c, CONFIG_PROCESS_ROLES) & CONFIG_ROLE_CONTROLLER) != 0)
+        return false; /* it may be alone; if not, the event node_login_failed says what is missing
+                       */
+    if (config_list_has(config_text(c, CONFIG_CONTROLLER_LISTENERS), slice_of_text(name)))
+        return true;
+    if (between != NULL && between[0] != '\0')
+        return strcmp(between, name) == 0;
+    return is_first && config_text(c, CONFIG_INTER_BROKER_PROTOCOL) == NULL;
+}
+
+/* Each listener of the setting `id` speaks something, and what it needs for that is there. */
+static enum err check_door(const struct config *c, enum config_id id, struct report *report)
+{
+    struct config_listener at[CONFIG_LISTENERS_MAX];
+    size_t count = 0;
+    enum err e = config_listeners_parse(config_text(c, id), at, &count, report);
+
+    for (size_t i = 0; i < count && e == E_OK; i++) {
+        const char *name = at[i].name;
+        enum config_protocol protocol = config_listener_protocol(c, name);
+
+        if (protocol == CONFIG_PROTOCOL_COUNT) {
+            report_set(report,
+                       "setting %s: %s://%s:%u has a protocol in listener.security.protocol.map "
+                       "that is none of PLAINTEXT, SSL, SASL_PLAINTEXT and SASL_SSL",
+                       config_entry(id).name, name, at[i].host, (unsigned)at[i].port);
+            e = E_INVAL;
+        } else if (config_protocol_has_login(protocol)) {
+            e = config_login_check(c, name, id == CONFIG_LISTENERS && is_for_nodes(c, name, i == 0),
+                                   report);
+        }
+    }
+    return e;
+}
+
+static enum err check_protocols(const struct config *c, struct report *report)
+{
+    enum err e = check_door(c, CONFIG_LISTENERS, report);
+
+    if (e == E_OK)
+        e = check_door(c, CONFIG_HTTP_LISTENERS, report);
+    return e == E_OK ? check_door(c, CONFIG_GRPC_LISTENERS, report) : e;
 }
 
 static enum err check_log_dirs(const struct config *c, struct report *report)
@@ -189,8 +216,8 @@ enum err config_check(const struct config *c, struct report *report)
         {CONFIG_GROUP_CONSUMER_HEARTBEAT_MS, CONFIG_GROUP_CONSUMER_SESSION_MS},
     };
     static enum err (*const CHECKS[])(const struct config *c, struct report *report) = {
-        check_listeners, check_between, check_advertised,
-        check_log_dirs,  check_roles,   check_cluster_id};
+        check_protocols, check_listeners, check_between,   check_advertised,
+        check_log_dirs,  check_roles,     check_cluster_id};
 
     for (size_t i = 0; i < sizeof(ORDERED) / sizeof(ORDERED[0]); i++) {
         enum err e = check_order(c, ORDERED[i][0], ORDERED[i][1], report);

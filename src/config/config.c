@@ -557,6 +557,14 @@ enum config_protocol config_listener_protocol(const struct config *config, const
     return protocol == CONFIG_PROTOCOL_COUNT ? CONFIG_PLAINTEXT : protocol;
 }
 
+unsigned config_listener_client_auth(const struct config *config, const char *name)
+{
+    if (config_protocol_has_login(config_listener_protocol(config, name)) &&
+        config_scoped_find(&config->scoped, name, CONFIG_SSL_CLIENT_AUTH) == NULL)
+        return CONFIG_CLIENT_AUTH_NONE;
+    return config_choice_at(config, name, CONFIG_SSL_CLIENT_AUTH);
+}
+
 void config_own_host(const struct config *config, char host_out[CONFIG_LISTENER_HOST_SIZE])
 {
     const char *voters = config_text(config, CONFIG_QUORUM_VOTERS);

@@ -13,9 +13,10 @@
 
 /* A listener may have its own value. */
 #define CONFIG_BL (CONFIG_BROKER | CONFIG_DYNAMIC | CONFIG_LISTENER)
+#define CONFIG_BS (CONFIG_BROKER | CONFIG_LISTENER) /* the same, read at the start only */
 
 #define CONFIG_BROKER_ENTRIES(X) CONFIG_NODE_ENTRIES(X) CONFIG_NET_ENTRIES(X) \
-    CONFIG_TLS_ENTRIES(X) CONFIG_RIGHTS_ENTRIES(X) CONFIG_LOG_ENTRIES(X) \
+    CONFIG_TLS_ENTRIES(X) CONFIG_LOGIN_ENTRIES(X) CONFIG_RIGHTS_ENTRIES(X) CONFIG_LOG_ENTRIES(X) \
     CONFIG_STATE_ENTRIES(X) CONFIG_GROUP_ENTRIES(X)
 
 /* Who the node is and what it runs. */
@@ -189,6 +190,35 @@ X(SSL_ENABLED_PROTOCOLS, "ssl.enabled.protocols", CONFIG_LIST, "TLSv1.2,TLSv1.3"
 X(SSL_CIPHER_SUITES, "ssl.cipher.suites", CONFIG_LIST, "", 0, 0, NULL, CONFIG_BL, \
   "Cipher suites by their IANA names, such as TLS_AES_256_GCM_SHA384; empty: all that are safe.")
 
+/* Logins, at listeners that speak SASL_PLAINTEXT or SASL_SSL. */
+#define CONFIG_LOGIN_ENTRIES(X) \
+X(SASL_MECHANISMS, "sasl.enabled.mechanisms", CONFIG_LIST, "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512", \
+  0, 0, NULL, CONFIG_BS, \
+  "Mechanisms with which clients may log in. Others than these three are not offered.") \
+X(SASL_FIRST_USERS, "sasl.first.users", CONFIG_PASSWORD, NULL, 0, 0, NULL, CONFIG_B, \
+  "Users that the controller adds while the cluster has none, separated by semicolons: " \
+  "SCRAM-SHA-256=[name=admin,password=secret].") \
+X(SASL_BROKER_MECHANISM, "sasl.mechanism.inter.broker.protocol", CONFIG_STRING, NULL, 0, 0, NULL, \
+  CONFIG_B, \
+  "Mechanism with which this node logs in at other brokers; unset: the strongest enabled one " \
+  "that has a username and password.") \
+X(SASL_CONTROLLER_MECHANISM, "sasl.mechanism.controller.protocol", CONFIG_STRING, NULL, 0, 0, \
+  NULL, CONFIG_B, \
+  "Mechanism with which this node logs in at controllers; unset: the strongest enabled one that " \
+  "has a username and password.") \
+X(JAAS, "sasl.jaas.config", CONFIG_PASSWORD, NULL, 0, 0, NULL, CONFIG_BS, \
+  "In Java's JAAS syntax: the username and password with which this node logs in at others, and " \
+  "a user_NAME for each user of PLAIN that is not in the metadata.") \
+X(JAAS_PLAIN, "plain.sasl.jaas.config", CONFIG_PASSWORD, NULL, 0, 0, NULL, CONFIG_BS, \
+  "Takes the place of sasl.jaas.config for PLAIN.") \
+X(JAAS_SCRAM_256, "scram-sha-256.sasl.jaas.config", CONFIG_PASSWORD, NULL, 0, 0, NULL, CONFIG_BS, \
+  "Takes the place of sasl.jaas.config for SCRAM-SHA-256.") \
+X(JAAS_SCRAM_512, "scram-sha-512.sasl.jaas.config", CONFIG_PASSWORD, NULL, 0, 0, NULL, CONFIG_BS, \
+  "Takes the place of sasl.jaas.config for SCRAM-SHA-512.") \
+X(LOGIN_DELAY_MS, "connection.failed.authentication.delay.ms", CONFIG_INT, "100", 0, INT32_MAX, \
+  NULL, CONFIG_B, \
+  "Time from a login that fails to its answer.")
+
 /* What users may do. */
 #define CONFIG_RIGHTS_ENTRIES(X) \
 X(AUTHORIZER, "authorizer.class.name", CONFIG_ENUM, "", 0, 0, \
@@ -199,7 +229,13 @@ X(SUPER_USERS, "super.users", CONFIG_STRING, "", 0, 0, NULL, CONFIG_B, \
   "Users with all rights, such as User:admin;User:CN=broker-1. The brokers of a cluster must be " \
   "among them.") \
 X(ALLOW_IF_NO_ACL, "allow.everyone.if.no.acl.found", CONFIG_BOOL, "false", 0, 0, NULL, CONFIG_B, \
-  "Whether every user may access a topic or group without any access control entry.")
+  "Whether every user may access a topic or group without any access control entry.") \
+X(METRICS_USERS, "metrics.users", CONFIG_STRING, "", 0, 0, NULL, CONFIG_B, \
+  "Users that may read /metrics without any other right, such as User:prometheus; separated by " \
+  "semicolons.") \
+X(AUDIT_FILE, "audit.log.file", CONFIG_STRING, NULL, 0, 0, NULL, CONFIG_B, \
+  "File for logins, refusals and changes, one JSON line each, reopened after SIGHUP; unset: they " \
+  "stand among the diagnostic lines.")
 
 /* The log; most of them are defaults of topics. */
 #define CONFIG_LOG_ENTRIES(X) \

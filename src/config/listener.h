@@ -52,6 +52,19 @@ enum config_protocol {
 };
 enum config_protocol config_listener_protocol(const struct config *config, const char *name);
 
+static inline bool config_protocol_has_tls(enum config_protocol protocol)
+{
+    return protocol == CONFIG_SSL || protocol == CONFIG_SASL_SSL;
+}
+
+static inline bool config_protocol_has_login(enum config_protocol protocol)
+{
+    return protocol == CONFIG_SASL_PLAINTEXT || protocol == CONFIG_SASL_SSL;
+}
+
+/* CONFIG_CLIENT_AUTH_...; with SASL only the listener's own ssl.client.auth counts (KIP-684). */
+unsigned config_listener_client_auth(const struct config *config, const char *name);
+
 /* Every address of the machine, to which nobody can connect? "", "0.0.0.0" or "::". */
 bool config_host_is_any(const char *host);
 

@@ -10,7 +10,7 @@
  *
  *   T  only tunes Kafka, or means nothing while another one of these is off
  *   D  the same, and a client may set it
- *   S  the same for SASL: listeners that need it are refused
+ *   S  the same for mechanisms and classes of SASL that dlogd does not have
  *   N  the same for what dlogd does not have; the text says what
  *   G  gone from Kafka, too
  *   P  promises data, safety or limits; PD: and a client might set it
@@ -34,7 +34,8 @@
 #define NO_OVERRIDES   "max.connections.per.ip counts for every address"
 #define NO_POLICY      "dlogd has no Java classes, so no policy is asked"
 #define NO_RATE        "it limits nothing: use the quota connection_creation_rate of addresses"
-#define NO_SASL        "there is no SASL: nobody logs in with a password"
+#define NO_REAUTH      "a login lasts as long as its connection"
+#define NO_SASL        "logins are PLAIN and SCRAM, without Java classes"
 #define NO_SHARES      "it tunes share groups, which dlogd does not have"
 #define NO_STREAMS     "it tunes groups of the streams protocol, which dlogd does not have"
 #define NO_TIERS       "there is no tiered storage: all records stay on the disks of log.dirs"
@@ -58,8 +59,7 @@ static const struct config_unused OF_BROKERS[] = {
     G("brokerid", "use node.id"),
     P("client.quota.callback.class", NULL, NO_CALLBACK),
     D("config.providers", CONFIG_LIST),
-    T("connection.failed.authentication.delay.ms"),
-    T("connections.max.reauth.ms"),
+    P("connections.max.reauth.ms", "0", NO_REAUTH),
     G("control.plane.listener.name", "use controller.listener.names"),
     T("controlled.shutdown.enable"),
     G("controlled.shutdown.max.retries", NULL),

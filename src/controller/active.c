@@ -116,6 +116,8 @@ static enum err decide_start(struct controller *ctl, struct meta_records *record
     control = control_of(ctl, &arena, records);
     if (meta_image_feature_level(ctl->image, slice_of_text("metadata.version")) == 0)
         e = meta_bootstrap(&control);
+    if (e == E_OK)
+        e = controller_first_users(ctl, &control);
     control.next_offset += (int64_t)meta_records_count(records);
     if (e == E_OK && ctl->is_broker && controller_is_alone(ctl)) {
         e = meta_register_lone_broker(&control, &ctl->self, &response);

@@ -19,6 +19,7 @@
 #include "wire/allocate_producer_ids.h"
 #include "wire/alter_partition.h"
 #include "wire/alter_partition_reassignments.h"
+#include "wire/alter_user_scram_credentials.h"
 #include "wire/assign_replicas_to_dirs.h"
 #include "wire/broker_heartbeat.h"
 #include "wire/broker_registration.h"
@@ -191,6 +192,7 @@ enum controller_op_kind {
     CONTROLLER_ALTER_QUOTAS,
     CONTROLLER_CREATE_ACLS,
     CONTROLLER_DELETE_ACLS,
+    CONTROLLER_ALTER_USERS,
     CONTROLLER_PRODUCER_IDS,
     CONTROLLER_ALTER_PARTITION,
     CONTROLLER_REGISTER_BROKER,
@@ -227,6 +229,7 @@ struct controller_op {
         const struct wire_alter_client_quotas_request *alter_quotas;
         const struct wire_create_acls_request *create_acls;
         const struct wire_delete_acls_request *delete_acls;
+        const struct wire_alter_user_scram_credentials_request *alter_user_scram_credentials;
         const struct wire_allocate_producer_ids_request *producer_ids; /* NULL: this broker's */
         const struct wire_broker_registration_request *register_broker;
         const struct wire_broker_heartbeat_request *heartbeat;
@@ -249,6 +252,7 @@ struct controller_op {
         int64_t first_producer_id; /* of META_PRODUCER_ID_BLOCK */
         struct wire_create_acls_response create_acls;
         struct wire_delete_acls_response delete_acls;
+        struct wire_alter_user_scram_credentials_response alter_user_scram_credentials;
         struct wire_alter_partition_response alter_partition;
         struct wire_broker_registration_response register_broker;
         struct wire_broker_heartbeat_response heartbeat;

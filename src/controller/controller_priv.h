@@ -153,6 +153,16 @@ void controller_follow(struct controller *ctl);
 NODISCARD enum err controller_decide(struct controller *ctl, struct meta_control *control,
                                      struct controller_op *op);
 
+/* users.c */
+
+/* Decide AlterUserScramCredentials. */
+NODISCARD enum err controller_alter_users(
+    struct meta_control *control, const struct wire_alter_user_scram_credentials_request *in,
+    struct wire_alter_user_scram_credentials_response *out);
+
+/* Add the records of sasl.first.users, if the cluster has no user. */
+NODISCARD enum err controller_first_users(struct controller *ctl, struct meta_control *control);
+
 /* replay.c: bring the image from image_end to `end`, by the newest snapshot if that helps. */
 NODISCARD enum err controller_replay(struct controller *ctl, int64_t end, struct report *report);
 

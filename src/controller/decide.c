@@ -22,6 +22,9 @@ enum err controller_decide(struct controller *ctl, struct meta_control *control,
         return meta_create_acls(control, op->request.create_acls, &op->result.create_acls);
     case CONTROLLER_DELETE_ACLS:
         return meta_delete_acls(control, op->request.delete_acls, &op->result.delete_acls);
+    case CONTROLLER_ALTER_USERS:
+        return controller_alter_users(control, op->request.alter_user_scram_credentials,
+                                      &op->result.alter_user_scram_credentials);
     case CONTROLLER_PRODUCER_IDS:
         return op->request.producer_ids == NULL
                    ? meta_allocate_producer_ids(control, ctl->identity->node_id, ctl->broker_epoch,

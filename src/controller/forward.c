@@ -77,6 +77,7 @@ SAME(describe_quorum, describe)
     }
 ITEMS(create_acls, results)
 ITEMS(delete_acls, filter_results)
+ITEMS(alter_user_scram_credentials, results)
 
 /* The others have results of their own: one for each item. */
 
@@ -275,6 +276,8 @@ static const struct form *form_of(const struct controller_op *op)
         [CONTROLLER_ALTER_QUOTAS] = FORM(ALTER_CLIENT_QUOTAS, alter_client_quotas, OPS, true),
         [CONTROLLER_CREATE_ACLS] = FORM(CREATE_ACLS, create_acls, OPS, true),
         [CONTROLLER_DELETE_ACLS] = FORM(DELETE_ACLS, delete_acls, OPS, false),
+        [CONTROLLER_ALTER_USERS] =
+            FORM(ALTER_USER_SCRAM_CREDENTIALS, alter_user_scram_credentials, OPS, false),
         [CONTROLLER_PRODUCER_IDS] = FORM(ALLOCATE_PRODUCER_IDS, allocate_producer_ids, OPS, true),
         [CONTROLLER_ALTER_PARTITION] = FORM(ALTER_PARTITION, alter_partition, OPS, true),
         [CONTROLLER_REGISTER_BROKER] = FORM(BROKER_REGISTRATION, broker_registration, LIFE, true),

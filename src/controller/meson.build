@@ -13,6 +13,7 @@ module_sources = files(
   'op.c',
   'registration.c',
   'replay.c',
+  'users.c',
   'voter.c',
   'watch.c',
 )

@@ -110,6 +110,23 @@ static const struct grpc_method *method_find(const struct grpc_server *s, const 
     return NULL;
 }
 
+static bool is_admitted(const struct grpc_call *call)
+{
+    const struct grpc_peer *peer = call->peer;
+    const struct grpc_options *options = &peer->server->options;
+
+    return options->gate == NULL || !options->needs_login(peer->guard) ||
+           (peer->authorization.size > 0 &&
+            slice_equal(call->authorization, buf_slice(&peer->authorization)));
+}
+
+static void method_start(struct grpc_call *call, const struct grpc_method *method)
+{
+    call->method = method;
+    if (method->on_start != NULL)
+        method->on_start(call);
+}
+
 void grpc_call_start(struct grpc_call *call)
 {
     struct grpc_server *s = call->peer->server;
@@ -132,9 +149,27 @@ void grpc_call_start(struct grpc_call *call)
         call->timer.fire = deadline_fire;
         loop_timer_start(s->loop, &call->timer, call->deadline_ms);
     }
-    call->method = method;
-    if (method->on_start != NULL)
-        method->on_start(call);
+    call->is_paused = !method->is_open && !is_admitted(call);
+    method_start(call, call->is_paused ? s->options.gate : method);
+}
+
+bool grpc_call_pass(struct grpc_call *call, const char *principal)
+{
+    struct grpc_peer *peer = call->peer;
+    size_t size = strlen(principal) + 1;
+    enum err e;
+
+    if (peer->principal == NULL)
+        peer->principal = memcpy(mem_must_alloc(size), principal, size);
+    if (strcmp(peer->principal, principal) != 0)
+        return false;
+    buf_clear(&peer->authorization);
+    e = buf_append(&peer->authorization, call->authorization.at, call->authorization.size);
+    (void)e; /* the next call comes to the gate again */
+    call->state = NULL;
+    grpc_call_resume(call);
+    method_start(call, method_find(peer->server, call->path));
+    return true;
 }
 
 void grpc_call_stop(struct grpc_call *call)
@@ -502,7 +537,17 @@ void *grpc_call_client(const struct grpc_call *call)
 
 const char *grpc_call_principal(const struct grpc_call *call)
 {
-    return conn_principal(call->peer->conn);
+    return call->peer->principal != NULL ? call->peer->principal : conn_principal(call->peer->conn);
+}
+
+const char *grpc_call_peer(const struct grpc_call *call)
+{
+    return conn_peer(call->peer->conn);
+}
+
+const struct tls_guard *grpc_call_guard(const struct grpc_call *call)
+{
+    return call->peer->guard;
 }
 
 struct slice grpc_call_authorization(const struct grpc_call *call)

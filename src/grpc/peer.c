@@ -111,6 +111,8 @@ static void on_close(struct conn *conn, void *ctx, enum err why)
     nghttp2_session_del(peer->session);
     list_remove(&peer->node);
     list_remove(&peer->dirty);
+    buf_release(&peer->authorization);
+    mem_free(peer->principal);
     mem_free(peer);
     server->peer_count--;
     grpc_server_peer_gone(server);
@@ -154,6 +156,8 @@ void grpc_peer_open(struct grpc_server *server, struct net_socket *socket, struc
         return;
     }
     peer->server = server;
+    peer->guard = guard;
+    buf_init(&peer->authorization, GRPC_HEADERS_SIZE_MAX);
     list_init(&peer->calls);
     list_init(&peer->attend);
     if (!session_open(peer)) {

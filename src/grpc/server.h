@@ -46,6 +46,7 @@ struct grpc_method {
     char path[GRPC_PATH_SIZE]; /* "/distributedlog.v1.Log/Fetch" */
     bool client_streams;
     bool server_streams;
+    bool is_open; /* needs no login */
     void (*on_start)(struct grpc_call *call);
     void (*on_message)(struct grpc_call *call, struct slice message);
     void (*on_end)(struct grpc_call *call);
@@ -62,6 +63,14 @@ struct grpc_options {
     /* A client connects: what the service has for it, grpc_call_client(). NULL: it is sent away. */
     void *(*on_connect)(void *ctx, const char *peer);
     void (*on_disconnect)(void *ctx, void *client);
+
+    /*
+     * Where a connection needs a login, calls go to this method first, paused: it has on_start and
+     * on_cancel, and finishes a call or lets it pass. A call with the `authorization` of the last
+     * one that passed on its connection goes straight to its own method. May be NULL.
+     */
+    const struct grpc_method *gate;
+    bool (*needs_login)(const struct tls_guard *guard);
 
     size_t message_bytes_max; /* of one message, without compression */
     size_t held_bytes_max;    /* of what clients send and is not handed over yet, all together */
@@ -104,8 +113,18 @@ void *grpc_call_state(const struct grpc_call *call);
 /* What on_connect gave. */
 void *grpc_call_client(const struct grpc_call *call);
 
-/* Who the client's certificate says it is: "User:CN=ann", or "User:ANONYMOUS". */
+/*
+ * Of the gate: the call goes on to its own method, and its connection is that of `principal`, which
+ * is copied. False: the connection is another user's, and the call stays at the gate.
+ */
+bool grpc_call_pass(struct grpc_call *call, const char *principal);
+
+/* Who logged in, or who the client's certificate says it is: "User:CN=ann", "User:ANONYMOUS". */
 const char *grpc_call_principal(const struct grpc_call *call);
+
+/* "127.0.0.1:53412", and the guard of the listener that it came to. */
+const char *grpc_call_peer(const struct grpc_call *call);
+const struct tls_guard *grpc_call_guard(const struct grpc_call *call);
 
 /* Metadata `authorization` and `client-id`, as the client sent them; null: none. */
 struct slice grpc_call_authorization(const struct grpc_call *call);

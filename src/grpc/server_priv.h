@@ -76,7 +76,10 @@ struct grpc_peer {
     struct grpc_server *server;
     struct conn *conn;
     nghttp2_session *session;
-    void *client; /* the service's */
+    const struct tls_guard *guard;
+    char *principal;          /* who logged in; NULL: nobody */
+    struct buf authorization; /* of the last call that passed the gate */
+    void *client;             /* the service's */
     struct list_node calls;
     struct list_node attend; /* calls to be looked at in the flush */
     int call_count;

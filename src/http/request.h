@@ -23,6 +23,8 @@ enum http_status {
     HTTP_OK = 200,
     HTTP_NO_CONTENT = 204,
     HTTP_BAD_REQUEST = 400,
+    HTTP_UNAUTHORIZED = 401,
+    HTTP_FORBIDDEN = 403,
     HTTP_NOT_FOUND = 404,
     HTTP_METHOD_NOT_ALLOWED = 405,
     HTTP_LENGTH_REQUIRED = 411, /* our answer to chunked requests (RFC 9112, 6.3) */

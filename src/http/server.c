@@ -53,6 +53,10 @@ static const char *reason(enum http_status status)
         return "No Content";
     case HTTP_BAD_REQUEST:
         return "Bad Request";
+    case HTTP_UNAUTHORIZED:
+        return "Unauthorized";
+    case HTTP_FORBIDDEN:
+        return "Forbidden";
     case HTTP_NOT_FOUND:
         return "Not Found";
     case HTTP_METHOD_NOT_ALLOWED:
@@ -288,7 +292,10 @@ void http_reply_send(struct http_reply *reply, enum http_status status, const ch
 
 void http_reply_send_text(struct http_reply *reply, enum http_status status, const char *text)
 {
-    send_text(reply, status, text, "");
+    send_text(reply, status, text,
+              status == HTTP_UNAUTHORIZED
+                  ? "WWW-Authenticate: Basic realm=\"dlogd\", charset=\"UTF-8\"\r\n"
+                  : "");
 }
 
 void http_reply_begin(struct http_reply *reply, enum http_status status, const char *content_type)
@@ -325,6 +332,21 @@ void http_reply_end(struct http_reply *reply)
     if (reply->conn != NULL && reply->is_chunked && !reply->is_head)
         conn_send_copy(reply->conn, slice_of_text("0\r\n\r\n"));
     finish(reply);
+}
+
+const char *http_reply_peer(const struct http_reply *reply)
+{
+    return conn_peer(reply->conn);
+}
+
+const char *http_reply_principal(const struct http_reply *reply)
+{
+    return conn_principal(reply->conn);
+}
+
+const struct tls_guard *http_reply_guard(const struct http_reply *reply)
+{
+    return reply->server->options.guard;
 }
 
 bool http_reply_is_open(const struct http_reply *reply)

@@ -63,7 +63,7 @@ void http_server_close(struct http_server *server);
 void http_reply_send(struct http_reply *reply, enum http_status status, const char *content_type,
                      struct buf *body);
 
-/* The same with text that is copied. */
+/* The same with text that is copied. HTTP_UNAUTHORIZED asks the client for a login by Basic. */
 void http_reply_send_text(struct http_reply *reply, enum http_status status, const char *text);
 
 /*
@@ -73,6 +73,11 @@ void http_reply_send_text(struct http_reply *reply, enum http_status status, con
 void http_reply_begin(struct http_reply *reply, enum http_status status, const char *content_type);
 void http_reply_write(struct http_reply *reply, struct slice bytes);
 void http_reply_end(struct http_reply *reply);
+
+/* Inside the route's handler: who asks, as in net/conn.h, and the guard of the server. */
+const char *http_reply_peer(const struct http_reply *reply);
+const char *http_reply_principal(const struct http_reply *reply);
+const struct tls_guard *http_reply_guard(const struct http_reply *reply);
 
 /* False once the peer has gone: a stream may end. */
 bool http_reply_is_open(const struct http_reply *reply);

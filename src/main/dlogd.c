@@ -13,6 +13,7 @@
 #include "os/dir.h"
 #include "os/os.h"
 #include "os/process.h"
+#include "sasl/first.h"
 #include "tls/guard.h"
 #include "trace/trace.h"
 
@@ -63,6 +64,7 @@ struct program {
     bool is_check;           /* --check */
     bool is_kafka_env;       /* --kafka-env */
     int trace_stream;
+    int audit_stream; /* OS_NO_STREAM: audit.log.file is not set */
 };
 
 static void trace_write(void *ctx, const char *line, size_t size)
@@ -70,6 +72,13 @@ static void trace_write(void *ctx, const char *line, size_t size)
     const struct program *program = ctx;
 
     os_print(program->trace_stream, slice_of(line, size));
+}
+
+static void audit_write(void *ctx, const char *line, size_t size)
+{
+    const struct program *program = ctx;
+
+    os_print(program->audit_stream, slice_of(line, size));
 }
 
 static int64_t trace_wall_ms(void *ctx)
@@ -186,21 +195,29 @@ static bool must_stop(void *ctx)
     return os_signal_is_pending();
 }
 
-static enum err trace_file_open(struct program *program, const struct config *config,
-                                struct report *report)
+static enum err stream_open(const struct config *config, enum config_id id, int *stream,
+                            struct report *report)
 {
-    const char *path = config_text(config, CONFIG_TRACE_FILE);
-    int stream = program->trace_stream == OS_STDERR ? OS_NO_STREAM : program->trace_stream;
+    const char *path = config_text(config, id);
+    int opened = *stream == OS_STDERR ? OS_NO_STREAM : *stream;
     enum err e;
 
     if (path == NULL || path[0] == '\0')
         return E_OK;
-    e = os_stream_open(path, &stream);
-    if (e == E_OK)
-        program->trace_stream = stream;
-    else
-        report_set(report, "setting trace.file: open %s: %s", path, err_text(e));
+    e = os_stream_open(path, &opened);
+    if (e != E_OK)
+        report_set(report, "setting %s: open %s: %s", config_entry(id).name, path, err_text(e));
+    else if (*stream != opened) /* only at the start: other threads read it later */
+        *stream = opened;
     return e;
+}
+
+static enum err trace_file_open(struct program *program, const struct config *config,
+                                struct report *report)
+{
+    enum err e = stream_open(config, CONFIG_TRACE_FILE, &program->trace_stream, report);
+
+    return e == E_OK ? stream_open(config, CONFIG_AUDIT_FILE, &program->audit_stream, report) : e;
 }
 
 /*
@@ -308,15 +325,16 @@ static enum err levels_set(struct trace *trace, const struct config *config, str
     return e;
 }
 
-/* Can the certificates be used that the settings name? */
-static enum err certificates_check(struct os *os, const struct config *config,
-                                   struct report *report)
+/* Can the certificates and the first users be used that the settings name? */
+static enum err security_check(struct os *os, const struct config *config, struct report *report)
 {
     struct tls_guards *guards = NULL;
     enum err e = tls_guards_open(os, config, NULL, &guards, report);
 
     tls_guards_close(guards);
-    return e;
+    return e == E_OK ? sasl_first_check(slice_of_text(config_text(config, CONFIG_SASL_FIRST_USERS)),
+                                        report)
+                     : e;
 }
 
 /* What only the trace knows, and what only the files tell. */
@@ -326,7 +344,7 @@ static enum err check_more(void *ctx, const struct config *config, struct report
     enum err e = trace == NULL ? E_NOMEM : levels_set(trace, config, report);
 
     trace_free(trace);
-    return e == E_OK ? certificates_check(ctx, config, report) : e;
+    return e == E_OK ? security_check(ctx, config, report) : e;
 }
 
 /* Say what a file of settings will do. */
@@ -401,11 +419,13 @@ static int start(struct program *program)
     trace = trace_new(outside, (enum trace_format)config_choice(config, CONFIG_TRACE_FORMAT));
     if (trace == NULL || levels_set(trace, config, &report) != E_OK ||
         trace_file_open(program, config, &report) != E_OK ||
-        certificates_check(program->os, config, &report) != E_OK) {
+        security_check(program->os, config, &report) != E_OK) {
         trace_free(trace);
         config_free(config);
         return fail(report.text, EXIT_USAGE);
     }
+    if (program->audit_stream != OS_NO_STREAM)
+        trace_set_audit(trace, audit_write);
     settings_warn(config, trace);
     code = run(program, config, trace, data_default != NULL ? data_default : "./dlog-data");
     trace_free(trace);
@@ -415,7 +435,8 @@ static int start(struct program *program)
 
 int main(int argc, char **argv, char **envp)
 {
-    struct program program = {.argv = argv, .envp = envp, .trace_stream = OS_STDERR};
+    struct program program = {
+        .argv = argv, .envp = envp, .trace_stream = OS_STDERR, .audit_stream = OS_NO_STREAM};
     int code;
 
     os_streams_hold();

@@ -47,6 +47,7 @@ struct node {
     struct os_pool *pool;
     struct os_pool *cleaner_pool; /* NULL: log.cleaner.enable is false */
     struct os_pool *reader_pool;
+    struct os_pool *login_pool;
     struct loop *controller_loop;
     struct os_thread *controller_thread;
     struct loop *loops[BROKER_SHARDS_MAX];
@@ -113,6 +114,8 @@ static enum err loops_open(struct node *n)
                          &n->cleaner_pool);
     if (e == E_OK) /* of its own: syncs must not wait behind it */
         e = os_pool_open(n->os, READER_THREADS, &n->reader_pool);
+    if (e == E_OK) /* one thread: whoever guesses passwords gets no more of the machine */
+        e = os_pool_open(n->os, 1, &n->login_pool);
     return e;
 }
 
@@ -275,6 +278,7 @@ static enum err doors_open(struct node *n, struct report *report)
         .pool = n->pool,
         .cleaner_pool = n->cleaner_pool,
         .reader_pool = n->reader_pool,
+        .login_pool = n->login_pool,
         .controller_loop = n->controller_loop,
         .guards = n->guards,
         .loops = n->loops,
@@ -501,6 +505,7 @@ void node_close(struct node *n)
         return;
     os_pool_close(n->cleaner_pool); /* what it runs ends soon, and its owner frees it */
     os_pool_close(n->reader_pool);  /* so here */
+    os_pool_close(n->login_pool);
     if (n->patience.is_started)
         loop_timer_stop(n->controller_loop, &n->patience);
     if (n->look.is_started)
@@ -524,15 +529,25 @@ int32_t node_id(const struct node *n)
     return controller_node_id(n->controller);
 }
 
-/* What a client has to be told to speak TLS; "" when it need not. */
-static const char *tls_options(const struct node *n, const struct meta_endpoint *endpoint)
+/* What a client has to be told to get in; "" when it need not. */
+static const char *client_options(const struct node *n, const struct meta_endpoint *endpoint)
 {
+#define TRUST " -X ssl.ca.location=CA.pem"
+#define LOGIN " -X sasl.mechanism=PLAIN -X sasl.username=NAME -X sasl.password=PASSWORD"
+    static const char *const OPTIONS[CONFIG_PROTOCOL_COUNT] = {
+        [CONFIG_PLAINTEXT] = "",
+        [CONFIG_SSL] = " -X security.protocol=ssl" TRUST,
+        [CONFIG_SASL_PLAINTEXT] = " -X security.protocol=sasl_plaintext" LOGIN,
+        [CONFIG_SASL_SSL] = " -X security.protocol=sasl_ssl" TRUST LOGIN,
+    };
+#undef LOGIN
+#undef TRUST
     char name[CONFIG_LISTENER_NAME_SIZE];
+    enum config_protocol protocol;
 
     slice_to_text(endpoint->name, name, sizeof(name));
-    return tls_guard_is_on(tls_guards_find(n->guards, name))
-               ? " -X security.protocol=ssl -X ssl.ca.location=CA.pem"
-               : "";
+    protocol = config_listener_protocol(n->config, name);
+    return protocol < CONFIG_PROTOCOL_COUNT ? OPTIONS[protocol] : "";
 }
 
 static const char *http_scheme(const struct node *n)
@@ -544,7 +559,8 @@ static const char *http_scheme(const struct node *n)
                                NULL) != E_OK ||
         count == 0)
         return "http";
-    return config_listener_protocol(n->config, listeners[0].name) == CONFIG_SSL ? "https" : "http";
+    return config_protocol_has_tls(config_listener_protocol(n->config, listeners[0].name)) ? "https"
+                                                                                           : "http";
 }
 
 enum err node_describe(const struct node *n, const char *client, struct buf *out)
@@ -555,7 +571,7 @@ enum err node_describe(const struct node *n, const char *client, struct buf *out
 
     if (broker_listener_count(n->broker) > 0)
         broker_listener(n->broker, 0, &first);
-    options = tls_options(n, &first);
+    options = client_options(n, &first);
     e = buf_printf(out, "DistributedLog is ready: node %d of cluster %s\n",
                    controller_node_id(n->controller), controller_cluster_id(n->controller));
     if (e == E_OK)

@@ -2,6 +2,7 @@
 
 #include "base/parse.h"
 #include "meta/apply_priv.h"
+#include "meta/scram.h"
 #include "wire/access_control_entry_record.h"
 #include "wire/client_quota_record.h"
 #include "wire/config_record.h"
@@ -209,19 +210,6 @@ enum err meta_apply_remove_acl(struct meta_apply *a)
     return e != E_OK ? e : forget(a, META_KEPT_ACL, key, WIRE_METADATA_ACCESS_CONTROL_ENTRY_RECORD);
 }
 
-/* A user may have one credential per mechanism. */
-static struct slice scram_key(struct meta_apply *a, int8_t mechanism, struct slice name)
-{
-    uint8_t *key = arena_alloc(&a->arena, name.size + 1);
-
-    if (key == NULL)
-        return slice_of(NULL, 0);
-    key[0] = (uint8_t)mechanism;
-    if (name.size > 0)
-        memcpy(key + 1, name.at, name.size);
-    return slice_of(key, name.size + 1);
-}
-
 enum err meta_apply_scram(struct meta_apply *a)
 {
     struct wire_user_scram_credential_record m;
@@ -230,7 +218,7 @@ enum err meta_apply_scram(struct meta_apply *a)
 
     if (e != E_OK)
         return e;
-    key = scram_key(a, m.mechanism, m.name);
+    key = meta_scram_key(&a->arena, m.mechanism, m.name);
     return key.at == NULL ? E_NOMEM : keep(a, META_KEPT_SCRAM, key);
 }
 
@@ -243,7 +231,7 @@ enum err meta_apply_remove_scram(struct meta_apply *a)
 
     if (e != E_OK)
         return e;
-    key = scram_key(a, m.mechanism, m.name);
+    key = meta_scram_key(&a->arena, m.mechanism, m.name);
     return key.at == NULL
                ? E_NOMEM
                : forget(a, META_KEPT_SCRAM, key, WIRE_METADATA_USER_SCRAM_CREDENTIAL_RECORD);

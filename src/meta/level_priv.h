@@ -13,6 +13,7 @@
 enum {
     META_VERSION_MIN = 7,          /* 3.3-IV3: below, KRaft was not for production */
     META_VERSION_MIGRATION = 8,    /* 3.4-IV0 */
+    META_VERSION_SCRAM = 11,       /* 3.5-IV2 */
     META_VERSION_CONTROLLERS = 15, /* 3.7-IV0: registration of controllers (KIP-919) */
     META_VERSION_DIRECTORIES = 17, /* 3.7-IV2: KIP-858 */
     META_VERSION_ELIGIBLE = 23,    /* 4.0-IV1: KIP-966 */

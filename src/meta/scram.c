@@ -1,9 +1,17 @@
 #include "meta/scram.h"
 
+#include <string.h>
+
 #include "base/sort.h"
+#include "base/writer.h"
+#include "meta/control_priv.h"
+#include "meta/image_priv.h"
+#include "meta/level_priv.h"
+#include "wire/alter_user_scram_credentials.h"
 #include "wire/describe_user_scram_credentials.h"
 #include "wire/error.h"
 #include "wire/metadata_record.h"
+#include "wire/remove_user_scram_credential_record.h"
 #include "wire/user_scram_credential_record.h"
 
 struct credential {
@@ -34,6 +42,16 @@ static int by_name(const void *a, const void *b)
 }
 
 /* What the image keeps was decoded once before. */
+static enum err record_read(struct slice record, struct arena *arena,
+                            struct wire_user_scram_credential_record *m)
+{
+    struct reader r = reader_init(record.at, record.size);
+    struct wire_metadata_frame frame;
+    enum err e = wire_metadata_frame_decode(&r, &frame);
+
+    return e == E_OK ? wire_user_scram_credential_record_decode(&r, frame.version, arena, m) : e;
+}
+
 static enum err credentials_read(const struct meta_image *image, struct arena *arena,
                                  struct credentials *out)
 {
@@ -47,13 +65,9 @@ static enum err credentials_read(const struct meta_image *image, struct arena *a
     if (out->at == NULL)
         return E_NOMEM;
     while (e == E_OK && (record = meta_image_next_kept(image, key, &it)).at != NULL) {
-        struct reader r = reader_init(record.at, record.size);
         struct wire_user_scram_credential_record m;
-        struct wire_metadata_frame frame;
 
-        e = wire_metadata_frame_decode(&r, &frame);
-        if (e == E_OK)
-            e = wire_user_scram_credential_record_decode(&r, frame.version, arena, &m);
+        e = record_read(record, arena, &m);
         if (e != E_OK)
             break;
         out->at[out->count++] = (struct credential){
@@ -137,6 +151,133 @@ enum err meta_describe_scram(const struct meta_image *image, struct arena *arena
             out->error_code = WIRE_ERROR_DUPLICATE_RESOURCE;
             out->error_message = slice_of_text("the request names this user twice");
         }
+    }
+    return e;
+}
+
+/* ---- one credential ---- */
+
+bool meta_scram_is_mechanism(int8_t mechanism)
+{
+    return mechanism == META_SCRAM_SHA_256 || mechanism == META_SCRAM_SHA_512;
+}
+
+struct slice meta_scram_key(struct arena *arena, int8_t mechanism, struct slice user)
+{
+    uint8_t *key = arena_alloc(arena, user.size + 1);
+
+    if (key == NULL)
+        return slice_of(NULL, 0);
+    key[0] = (uint8_t)mechanism;
+    if (user.size > 0)
+        memcpy(key + 1, user.at, user.size);
+    return slice_of(key, user.size + 1);
+}
+
+enum err meta_find_scram(const struct meta_image *image, struct arena *arena, struct slice user,
+                         int8_t mechanism, struct meta_scram *scram_out)
+{
+    struct slice key = meta_scram_key(arena, mechanism, user);
+    struct wire_user_scram_credential_record m;
+    struct slice record;
+    enum err e;
+
+    if (key.at == NULL)
+        return E_NOMEM;
+    record = meta_image_kept(image, META_KEPT_SCRAM, key);
+    e = record.at == NULL ? E_NOT_FOUND : record_read(record, arena, &m);
+    if (e == E_OK)
+        *scram_out = (struct meta_scram){m.iterations, m.salt, m.stored_key, m.server_key};
+    return e;
+}
+
+/* ---- changes ---- */
+
+static int by_credential(const void *a, const void *b)
+{
+    const struct meta_scram_change *x = a;
+    const struct meta_scram_change *y = b;
+    int order = slice_compare(x->user, y->user);
+
+    return order != 0 ? order : x->mechanism - y->mechanism;
+}
+
+/* The texts are Kafka's. */
+static struct meta_result change_check(struct meta_control *control,
+                                       const struct meta_scram_change *c, bool is_twin)
+{
+    struct meta_scram old;
+
+    if (meta_metadata_version(control->image) < META_VERSION_SCRAM)
+        return (struct meta_result){WIRE_ERROR_UNSUPPORTED_VERSION,
+                                    "The current metadata.version does not support SCRAM"};
+    if (c->user.size == 0)
+        return (struct meta_result){WIRE_ERROR_UNACCEPTABLE_CREDENTIAL,
+                                    "Username must not be empty"};
+    if (!meta_scram_is_mechanism(c->mechanism))
+        return (struct meta_result){WIRE_ERROR_UNSUPPORTED_SASL_MECHANISM,
+                                    "Unknown SCRAM mechanism"};
+    if (is_twin)
+        return (struct meta_result){
+            WIRE_ERROR_DUPLICATE_RESOURCE,
+            "A user credential cannot be altered twice in the same request"};
+    if (c->fault != NULL)
+        return (struct meta_result){WIRE_ERROR_UNACCEPTABLE_CREDENTIAL, c->fault};
+    if (c->is_removal &&
+        meta_find_scram(control->image, control->arena, c->user, c->mechanism, &old) != E_OK)
+        return (struct meta_result){WIRE_ERROR_RESOURCE_NOT_FOUND,
+                                    "Attempt to delete a user credential that does not exist"};
+    return (struct meta_result){WIRE_ERROR_NONE, NULL};
+}
+
+static enum err change_add(struct meta_control *control, const struct meta_scram_change *c)
+{
+    struct writer w = writer_init(&control->records->bytes);
+
+    if (c->is_removal) {
+        const struct wire_remove_user_scram_credential_record m = {.name = c->user,
+                                                                   .mechanism = c->mechanism};
+
+        meta_record_begin(&w, WIRE_METADATA_REMOVE_USER_SCRAM_CREDENTIAL_RECORD, 0);
+        wire_remove_user_scram_credential_record_encode(&w, 0, &m);
+    } else {
+        const struct wire_user_scram_credential_record m = {.name = c->user,
+                                                            .mechanism = c->mechanism,
+                                                            .salt = c->to.salt,
+                                                            .stored_key = c->to.stored_key,
+                                                            .server_key = c->to.server_key,
+                                                            .iterations = c->to.iterations};
+
+        meta_record_begin(&w, WIRE_METADATA_USER_SCRAM_CREDENTIAL_RECORD, 0);
+        wire_user_scram_credential_record_encode(&w, 0, &m);
+    }
+    return meta_record_end(control, &w);
+}
+
+enum err meta_alter_scram(struct meta_control *control, struct meta_scram_change *changes,
+                          size_t count, struct wire_alter_user_scram_credentials_response *out)
+{
+    enum err e = E_OK;
+
+    wire_alter_user_scram_credentials_response_init(out);
+    out->results = arena_alloc_array(control->arena, count + 1, sizeof(*out->results));
+    if (out->results == NULL)
+        return E_NOMEM;
+    sort_array(changes, count, sizeof(*changes), by_credential);
+    for (size_t from = 0, end; from < count && e == E_OK; from = end) {
+        struct meta_result result = {WIRE_ERROR_NONE, NULL};
+
+        for (end = from; end < count && slice_equal(changes[end].user, changes[from].user); end++) {
+            bool is_twin = end + 1 < count && by_credential(&changes[end], &changes[end + 1]) == 0;
+
+            if (result.error == WIRE_ERROR_NONE)
+                result = change_check(control, &changes[end], is_twin);
+        }
+        for (size_t i = from; i < end && result.error == WIRE_ERROR_NONE && e == E_OK; i++)
+            e = change_add(control, &changes[i]);
+        out->results[out->results_count].user = changes[from].user;
+        out->results[out->results_count].error_code = (int16_t)result.error;
+        out->results[out->results_count++].error_message = slice_of_text(result.message);
     }
     return e;
 }

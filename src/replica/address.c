@@ -28,7 +28,7 @@ bool replica_address(const struct meta_broker *broker, const struct config *conf
         slice_to_text(e->name, name, sizeof(name));
         *out = (struct net_endpoint){
             .port = e->port,
-            .guard = tls_guards_find_to(guards, name, e->security_protocol == CONFIG_SSL),
+            .guard = tls_guards_find_to(guards, name, (enum config_protocol)e->security_protocol),
         };
         memcpy(out->host, e->host.at, e->host.size);
         return true;

@@ -110,3 +110,15 @@ enum err sasl_first_next(struct slice text, size_t *pos, const uint8_t random[SA
     *first_out = first;
     return E_OK;
 }
+
+enum err sasl_first_check(struct slice text, struct report *report)
+{
+    const uint8_t random[SASL_RANDOM_SIZE] = {0};
+    struct sasl_first first;
+    size_t pos = 0;
+    enum err e = E_OK;
+
+    while (e == E_OK)
+        e = sasl_first_next(text, &pos, random, &first, report);
+    return e == E_NOT_FOUND ? E_OK : e;
+}

@@ -30,3 +30,6 @@ struct sasl_first {
 NODISCARD enum err sasl_first_next(struct slice text, size_t *pos,
                                    const uint8_t random[SASL_RANDOM_SIZE],
                                    struct sasl_first *first_out, struct report *report);
+
+/* Are all items right? Errors as above. */
+NODISCARD enum err sasl_first_check(struct slice text, struct report *report);

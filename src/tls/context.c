@@ -42,7 +42,7 @@ static enum err trust_use(SSL_CTX *context, const struct tls_source *source, str
 {
     X509_STORE *store = SSL_CTX_get_cert_store(context);
     STACK_OF(X509) *certificates = NULL;
-    unsigned auth = config_choice_at(source->config, source->listener, CONFIG_SSL_CLIENT_AUTH);
+    unsigned auth = config_listener_client_auth(source->config, source->listener);
     enum err e = tls_store_trust(source, &certificates, report);
 
     if (e != E_OK)
@@ -154,7 +154,7 @@ static void habits_use(SSL_CTX *context, const struct tls_source *source)
         [CONFIG_CLIENT_AUTH_REQUESTED] = SSL_VERIFY_PEER,
         [CONFIG_CLIENT_AUTH_REQUIRED] = SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT,
     };
-    unsigned auth = config_choice_at(source->config, source->listener, CONFIG_SSL_CLIENT_AUTH);
+    unsigned auth = config_listener_client_auth(source->config, source->listener);
 
     /*
      * Without AUTO_RETRY a read returns after each record, so that a peer that sends nothing but

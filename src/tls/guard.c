@@ -49,8 +49,8 @@ enum err tls_guard_load(struct tls_guard *guard, const struct tls_source *source
     guard->expires_s = context_expires_s(context);
     guard->checks_host =
         config_text_at(config, guard->listener, CONFIG_SSL_IDENTIFICATION)[0] != '\0';
-    guard->knows_all = config_choice_at(config, guard->listener, CONFIG_SSL_CLIENT_AUTH) ==
-                       CONFIG_CLIENT_AUTH_REQUIRED;
+    guard->knows_all =
+        config_listener_client_auth(config, guard->listener) == CONFIG_CLIENT_AUTH_REQUIRED;
     CRYPTO_THREAD_write_lock(guard->lock);
     old = (struct tls_guard){.context = guard->context, .rules = guard->rules};
     guard->context = context;
@@ -93,7 +93,10 @@ static enum err guard_open(const struct making *m, const char *listener, struct 
     guards->count++;
     slice_to_text(slice_of_text(listener), guard->listener, sizeof(guard->listener));
     trace_limit_init(&guard->limits, LINES_MAX, LINES_MS);
-    guard->is_on = config_listener_protocol(config, listener) == CONFIG_SSL;
+    guard->protocol = config_listener_protocol(config, listener);
+    guard->is_on = config_protocol_has_tls(guard->protocol);
+    if (tls_guard_wants_login(guard))
+        config_own_login(config, listener, &guard->login);
     guard->is_served = m->is_served;
     if (guard->is_on)
         e = tls_guard_load(guard, &source, report);
@@ -190,14 +193,15 @@ struct tls_guard *tls_guards_find(struct tls_guards *guards, const char *listene
     return NULL;
 }
 
-struct tls_guard *tls_guards_find_to(struct tls_guards *guards, const char *listener, bool is_tls)
+struct tls_guard *tls_guards_find_to(struct tls_guards *guards, const char *listener,
+                                     enum config_protocol protocol)
 {
     struct tls_guard *guard = tls_guards_find(guards, listener);
 
-    if (guard != NULL && guard->is_on == is_tls)
+    if (guard != NULL && guard->protocol == protocol)
         return guard;
-    for (size_t i = 0; is_tls && guards != NULL && i < guards->count; i++) {
-        if (guards->at[i].is_on)
+    for (size_t i = 0; protocol != CONFIG_PLAINTEXT && guards != NULL && i < guards->count; i++) {
+        if (guards->at[i].protocol == protocol)
             return &guards->at[i];
     }
     return NULL;
@@ -253,7 +257,22 @@ SSL_CTX *tls_guard_context(struct tls_guard *guard)
 
 bool tls_guard_knows_all(const struct tls_guard *guard)
 {
-    return guard != NULL && guard->knows_all;
+    return guard != NULL && (guard->knows_all || tls_guard_wants_login(guard));
+}
+
+bool tls_guard_wants_login(const struct tls_guard *guard)
+{
+    return guard != NULL && config_protocol_has_login(guard->protocol);
+}
+
+const struct config_login *tls_guard_login(const struct tls_guard *guard)
+{
+    return &guard->login;
+}
+
+const char *tls_guard_listener(const struct tls_guard *guard)
+{
+    return guard->listener;
 }
 
 enum err tls_guard_name(struct tls_guard *guard, struct slice name, struct buf *out)

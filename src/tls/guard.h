@@ -6,8 +6,10 @@
 
 #include "base/err.h"
 #include "base/report.h"
+#include "config/listener.h"
 
 struct config;
+struct config_login;
 struct os;
 struct trace;
 
@@ -41,10 +43,11 @@ void tls_guards_close(struct tls_guards *guards);
 struct tls_guard *tls_guards_find(struct tls_guards *guards, const char *listener);
 
 /*
- * For a connection to another broker's listener of that name, which speaks TLS or not. One that
- * this node does not know by name gets the first guard with TLS. NULL: plain, or there is none.
+ * For a connection to another broker's listener of that name and protocol. One that this node does
+ * not know by name gets the first guard of that protocol. NULL: plain, or there is none.
  */
-struct tls_guard *tls_guards_find_to(struct tls_guards *guards, const char *listener, bool is_tls);
+struct tls_guard *tls_guards_find_to(struct tls_guards *guards, const char *listener,
+                                     enum config_protocol protocol);
 
 /* For a connection to another controller: that of the first of controller.listener.names. */
 struct tls_guard *tls_guards_controllers(struct tls_guards *guards);
@@ -76,8 +79,15 @@ bool tls_guards_stats(struct tls_guards *guards, size_t index, struct tls_guard_
 /* Does it speak TLS? False also for NULL. */
 bool tls_guard_is_on(const struct tls_guard *guard);
 
-/* Does every client show a certificate there? False also for NULL. */
+/* Does every client show a certificate there, or log in? False also for NULL. */
 bool tls_guard_knows_all(const struct tls_guard *guard);
+
+/* Does the listener ask for a login? That is the protocol's to do. False also for NULL. */
+bool tls_guard_wants_login(const struct tls_guard *guard);
+
+/* With which this node logs in at that listener of others, as the start found it. */
+const struct config_login *tls_guard_login(const struct tls_guard *guard);
+const char *tls_guard_listener(const struct tls_guard *guard);
 
 /*
  * A connection came to nothing: one line in the log, of a limited number. `why` is for people.

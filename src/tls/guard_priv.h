@@ -5,6 +5,7 @@
 #include <openssl/ssl.h>
 
 #include "config/listener.h"
+#include "config/login.h"
 #include "tls/guard.h"
 #include "tls/rules.h"
 #include "tls/store.h"
@@ -15,6 +16,8 @@ enum { TLS_DIGEST_SIZE = 32 };
 struct tls_guard {
     char listener[CONFIG_LISTENER_NAME_SIZE];
     struct trace *trace;
+    enum config_protocol protocol;
+    struct config_login login; /* of this node, at that listener of others */
     bool is_on;
     bool is_served;        /* clients come here; else this node only connects there */
     atomic_bool knows_all; /* clients have certificates, or do not get in */

@@ -35,7 +35,7 @@ static void digest(const struct tls_source *source, uint8_t digest_out[TLS_DIGES
     for (enum config_id id = 0; id < CONFIG_TOPIC_FIRST; id++) {
         const char *text;
 
-        if ((config_entry(id).scope & CONFIG_LISTENER) == 0)
+        if (config_entry(id).scope != CONFIG_BL)
             continue;
         text = config_text_at(source->config, source->listener, id);
         EVP_DigestUpdate(hash, &id, sizeof(id));

@@ -8,6 +8,7 @@
 
 struct trace {
     struct trace_outside outside;
+    void (*write_audit)(void *ctx, const char *line, size_t size); /* NULL: with the others */
     enum trace_format format;
     _Atomic int32_t node_id; /* -1: not known yet */
     _Atomic uint8_t levels[TRACE_COMPONENT_COUNT];
@@ -129,8 +130,20 @@ enum err trace_set_levels(struct trace *t, struct slice list, struct report *rep
     return E_OK;
 }
 
+void trace_set_audit(struct trace *t, void (*write)(void *ctx, const char *line, size_t size))
+{
+    t->write_audit = write;
+}
+
+static bool has_own_file(const struct trace *t, enum trace_component component)
+{
+    return t != NULL && component == TRACE_AUDIT && t->write_audit != NULL;
+}
+
 bool trace_is_on(const struct trace *t, enum trace_level level, enum trace_component component)
 {
+    if (has_own_file(t, component))
+        return true;
     assert(component < TRACE_COMPONENT_COUNT);
     return t != NULL && level >= atomic_load_explicit(&t->levels[component], memory_order_relaxed);
 }
@@ -140,11 +153,13 @@ void trace_event(struct trace *t, enum trace_level level, enum trace_component c
 {
     struct trace_line line;
     int32_t node_id;
+    bool is_apart;
 
     if (!trace_is_on(t, level, component))
         return;
+    is_apart = has_own_file(t, component);
     node_id = atomic_load_explicit(&t->node_id, memory_order_relaxed);
-    trace_line_init(&line, t->format);
+    trace_line_init(&line, is_apart ? TRACE_JSON : t->format);
     trace_line_time(&line, "ts", t->outside.wall_ms(t->outside.ctx));
     trace_line_text(&line, "level", slice_of_text(LEVELS[level]));
     if (node_id >= 0)
@@ -167,7 +182,7 @@ void trace_event(struct trace *t, enum trace_level level, enum trace_component c
         }
     }
     trace_line_end(&line);
-    t->outside.write(t->outside.ctx, line.text, line.size);
+    (is_apart ? t->write_audit : t->outside.write)(t->outside.ctx, line.text, line.size);
 }
 
 void trace_limit_init(struct trace_limit *l, uint32_t count_max, int64_t interval_ms)

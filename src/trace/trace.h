@@ -68,6 +68,12 @@ void trace_free(struct trace *t);
 
 void trace_set_node_id(struct trace *t, int32_t node_id);
 
+/*
+ * Before other threads use it: lines of TRACE_AUDIT go there instead, as JSON and whatever the
+ * levels say, so that no change of a setting silences them. It gets the `ctx` of trace_outside.
+ */
+void trace_set_audit(struct trace *t, void (*write)(void *ctx, const char *line, size_t size));
+
 /* Of all components. */
 void trace_set_level(struct trace *t, enum trace_level level);
 

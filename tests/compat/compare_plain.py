@@ -9,7 +9,7 @@ from compat.compare_txns import init
 from lib import message, wire
 
 SCHEMA = os.path.join(message.ROOT, "src", "wire", "schema")
-NOT_SERVED = ("share_", "_share_", "streams_", "delegation_token", "alter_user_scram_credentials")
+NOT_SERVED = ("share_", "_share_", "streams_", "delegation_token")
 BETWEEN_BROKERS = ("envelope", "controlled_shutdown", "allocate_producer_ids", "alter_partition", "assign_replicas_to_dirs")
 OF_ALL = ("api_versions", "metadata", "describe_topic_partitions", "describe_log_dirs")     # what other cases left there
 ENDS_IT = ("delete_topics", "delete_groups", "unregister_broker")

@@ -1,4 +1,5 @@
 /* All that a login reads. The first byte says which message the rest is. */
+#include "config/jaas.h"
 #include "sasl/client.h"
 #include "sasl/first.h"
 #include "sasl/password.h"
@@ -49,8 +50,12 @@ static void as_password(struct slice text)
 static void as_setting(struct slice text)
 {
     struct sasl_first first;
+    char line[256], value[16];
     size_t pos = 0;
 
+    slice_to_text(text, line, sizeof(line));
+    if (config_jaas_find(line, "x", value, sizeof(value)))
+        FUZZ_CHECK(slice_of_text(value).size < sizeof(value));
     while (sasl_first_next(text, &pos, RANDOM, &first, NULL) == E_OK)
         FUZZ_CHECK(sasl_user_is_valid(first.user) && pos <= text.size);
 }

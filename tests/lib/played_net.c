@@ -106,6 +106,11 @@ void played_wait(int64_t ms)
 
 /* ---- loop.h ---- */
 
+struct os *loop_os(const struct loop *loop)
+{
+    return NULL; /* only a login asks, and nobody logs in here */
+}
+
 int64_t loop_now_ms(const struct loop *loop)
 {
     return played.now_ms;

@@ -1,6 +1,6 @@
 #include "broker/handle/handlers_priv.h"
 
-#include "broker/authorise_priv.h"
+#include "broker/audit_priv.h"
 #include "broker/broker_priv.h"
 #include "broker/request_priv.h"
 #include "controller/controller.h"
@@ -43,6 +43,16 @@ void handle_describe_acls(struct request *req, const struct wire_describe_acls_r
     else
         answer_describe_acls(req, &out);
 }
+
+/* A creation and a filter have the same fields under other names. */
+#define AUDIT_ACL(req, verb, a, type, name, pattern, principal, host)                  \
+    audit_change((req)->audit, verb " %s %.*s from %.*s %s on %s:%.*s%s",              \
+                 (a)->permission_type == META_ACL_DENY    ? "deny"                     \
+                 : (a)->permission_type == META_ACL_ALLOW ? "allow"                    \
+                                                          : "any",                     \
+                 AUDIT_TEXT((a)->principal), AUDIT_TEXT((a)->host),                    \
+                 audit_operation_name((a)->operation), audit_resource_name((a)->type), \
+                 AUDIT_TEXT((a)->name), (a)->pattern == META_ACL_PREFIXED ? "*" : "")
 
 /* A change that the controller decides. */
 struct change {
@@ -100,6 +110,9 @@ void handle_create_acls(struct request *req, const struct wire_create_acls_reque
 {
     enum wire_error error = refusal(req, AUTHORISE_ALTER);
 
+    for (int32_t i = 0; i < in->creations_count; i++)
+        AUDIT_ACL(req, "add", &in->creations[i], resource_type, resource_name,
+                  resource_pattern_type, principal, host);
     if (error == WIRE_ERROR_NONE)
         submit(req, &(struct controller_op){.kind = CONTROLLER_CREATE_ACLS,
                                             .done = created,
@@ -144,6 +157,9 @@ void handle_delete_acls(struct request *req, const struct wire_delete_acls_reque
 {
     enum wire_error error = refusal(req, AUTHORISE_ALTER);
 
+    for (int32_t i = 0; i < in->filters_count; i++)
+        AUDIT_ACL(req, "remove", &in->filters[i], resource_type_filter, resource_name_filter,
+                  pattern_type_filter, principal_filter, host_filter);
     if (error == WIRE_ERROR_NONE)
         submit(req, &(struct controller_op){.kind = CONTROLLER_DELETE_ACLS,
                                             .done = deleted,

@@ -1,6 +1,6 @@
 #include "broker/handle/handlers_priv.h"
 
-#include "broker/authorise_priv.h"
+#include "broker/audit_priv.h"
 #include "broker/broker_priv.h"
 #include "broker/handle/loggers_priv.h"
 #include "broker/request_priv.h"
@@ -148,8 +148,23 @@ static void loggers_take(struct alteration *a)
     }
 }
 
+/* Names only: a value may be a password. */
+static void audit_settings(const struct alteration *a)
+{
+    for (int32_t i = 0; i < a->asked.resource_count; i++) {
+        const struct meta_alter_resource *r = &a->resources[i];
+
+        for (int32_t k = 0; k < r->alter_count; k++)
+            audit_change(a->req->audit, "%s %.*s",
+                         r->alters[k].kind == META_ALTER_DELETE ? "unset" : "set",
+                         AUDIT_TEXT(r->alters[k].name));
+    }
+}
+
 static void alteration_start(struct alteration *a)
 {
+    if (!a->asked.validate_only)
+        audit_settings(a);
     if (a->asked.resource_count == 0) {
         answer(a);
         return;

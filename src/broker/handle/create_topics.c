@@ -128,8 +128,7 @@ static int32_t partitions_of(const struct request *req,
 static enum wire_error refusal(const struct request *req,
                                const struct wire_create_topics_request_creatable_topic *in)
 {
-    if (!authorise(req, AUTHORISE_CREATE, AUTHORISE_TOPIC, in->name) &&
-        !authorise_cluster(req, AUTHORISE_CREATE))
+    if (!authorise_either(req, AUTHORISE_CREATE, in->name))
         return WIRE_ERROR_TOPIC_AUTHORIZATION_FAILED;
     return broker_quota_mutate(req, THROTTLED_SINCE, partitions_of(req, in))
                ? WIRE_ERROR_NONE

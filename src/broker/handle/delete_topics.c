@@ -71,8 +71,7 @@ static enum wire_error refusal(const struct deletion *d, struct slice name,
 {
     if (!config_bool(d->req->shard->broker->config, CONFIG_DELETE_TOPIC))
         return WIRE_ERROR_TOPIC_DELETION_DISABLED;
-    if (name.at != NULL && !authorise(d->req, AUTHORISE_DELETE, AUTHORISE_TOPIC, name) &&
-        !authorise_cluster(d->req, AUTHORISE_DELETE))
+    if (name.at != NULL && !authorise_either(d->req, AUTHORISE_DELETE, name))
         return WIRE_ERROR_TOPIC_AUTHORIZATION_FAILED;
     if (topic != NULL && !broker_quota_mutate(d->req, THROTTLED_SINCE, topic->partition_count))
         return WIRE_ERROR_THROTTLING_QUOTA_EXCEEDED;

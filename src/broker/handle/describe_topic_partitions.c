@@ -163,7 +163,8 @@ static bool add_named(struct page *page, size_t i)
     bool is_all = page->in->topics_count == 0;
     int32_t first = 0;
 
-    if (!authorise(page->req, AUTHORISE_DESCRIBE, AUTHORISE_TOPIC, name)) {
+    if (!(is_all ? authorise_quietly : authorise)(page->req, AUTHORISE_DESCRIBE, AUTHORISE_TOPIC,
+                                                  name)) {
         if (!is_all)
             add_missing(page, name, WIRE_ERROR_TOPIC_AUTHORIZATION_FAILED);
         return true;

@@ -33,7 +33,7 @@ static void hide_topics(struct request *req,
     int32_t kept = 0;
 
     for (int32_t i = 0; i < state->topics_count; i++) {
-        if (authorise(req, AUTHORISE_DESCRIBE, AUTHORISE_TOPIC, state->topics[i].topic))
+        if (authorise_quietly(req, AUTHORISE_DESCRIBE, AUTHORISE_TOPIC, state->topics[i].topic))
             state->topics[kept++] = state->topics[i];
     }
     state->topics_count = kept;

@@ -54,6 +54,7 @@
     X(DESCRIBE_CLIENT_QUOTAS, describe_client_quotas, DESCRIBE_CONFIGS, 0)                    \
     X(ALTER_CLIENT_QUOTAS, alter_client_quotas, NONE, CHANGES | AUDITED)                      \
     X(DESCRIBE_USER_SCRAM_CREDENTIALS, describe_user_scram_credentials, DESCRIBE, 0)          \
+    X(ALTER_USER_SCRAM_CREDENTIALS, alter_user_scram_credentials, NONE, CHANGES | AUDITED)    \
     X(VOTE, vote, CLUSTER_ACTION, 0)                                                          \
     X(BEGIN_QUORUM_EPOCH, begin_quorum_epoch, CLUSTER_ACTION, 0)                              \
     X(END_QUORUM_EPOCH, end_quorum_epoch, CLUSTER_ACTION, 0)                                  \

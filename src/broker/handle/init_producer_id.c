@@ -73,8 +73,8 @@ static void handle_idempotent(struct request *req, const struct wire_init_produc
         request_drop_no_memory(req);
     } else if ((in->producer_id == -1) != (in->producer_epoch == -1)) {
         init_answer(req, WIRE_ERROR_INVALID_REQUEST, -1);
-    } else if (!authorise_cluster(req, AUTHORISE_IDEMPOTENT_WRITE) &&
-               !authorise_any(req, AUTHORISE_WRITE, AUTHORISE_TOPIC)) {
+    } else if (!authorise_any(req, AUTHORISE_WRITE, AUTHORISE_TOPIC) &&
+               !authorise_cluster(req, AUTHORISE_IDEMPOTENT_WRITE)) {
         init_answer(req, WIRE_ERROR_CLUSTER_AUTHORIZATION_FAILED, -1);
     } else {
         init->req = req;

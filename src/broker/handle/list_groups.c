@@ -49,9 +49,9 @@ static void write(struct gathered *gathered, size_t count, struct writer *w)
         writer_fail(w, E_NOMEM);
         return;
     }
-    may_see_all = authorise_cluster(req, AUTHORISE_DESCRIBE);
+    may_see_all = authorise_cluster_quietly(req, AUTHORISE_DESCRIBE);
     for (size_t at = 0; (g = gathered_next(gathered, &at)) != NULL;) {
-        if (may_see_all || authorise(req, AUTHORISE_DESCRIBE, AUTHORISE_GROUP, g->group_id))
+        if (may_see_all || authorise_quietly(req, AUTHORISE_DESCRIBE, AUTHORISE_GROUP, g->group_id))
             out.groups[out.groups_count++] = (struct wire_list_groups_response_listed_group){
                 .group_id = g->group_id,
                 .protocol_type = g->protocol_type,

@@ -41,7 +41,8 @@ static enum wire_error list(struct gathered_part *part, struct broker_shard *sha
 static bool is_shown(const struct listing *listing, struct slice id)
 {
     return (listing->pattern == NULL || regex_matches(listing->pattern, id)) &&
-           authorise(listing->gathered.req, AUTHORISE_DESCRIBE, AUTHORISE_TRANSACTIONAL_ID, id);
+           authorise_quietly(listing->gathered.req, AUTHORISE_DESCRIBE, AUTHORISE_TRANSACTIONAL_ID,
+                             id);
 }
 
 static bool fill(const struct listing *listing, size_t count,

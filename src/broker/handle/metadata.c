@@ -170,7 +170,7 @@ static bool topics_fill_all(struct metadata *m, struct wire_metadata_response *o
     while ((topic = meta_image_next_topic(image, &it)) != NULL) {
         struct wire_metadata_response_metadata_response_topic *t;
 
-        if (!authorise(m->req, AUTHORISE_DESCRIBE, AUTHORISE_TOPIC, topic->name))
+        if (!authorise_quietly(m->req, AUTHORISE_DESCRIBE, AUTHORISE_TOPIC, topic->name))
             continue;
         t = &out->topics[out->topics_count++];
         wire_metadata_response_metadata_response_topic_init(t);
@@ -244,8 +244,7 @@ static bool may_create(const struct metadata *m,
 {
     return in->name.at != NULL && meta_topic_name_is_valid(in->name) &&
            !meta_topic_is_internal(in->name) && topic_asked(m, in) == NULL &&
-           (authorise(m->req, AUTHORISE_CREATE, AUTHORISE_TOPIC, in->name) ||
-            authorise_cluster(m->req, AUTHORISE_CREATE));
+           authorise_either(m->req, AUTHORISE_CREATE, in->name);
 }
 
 static bool is_listed(const struct metadata *m, struct slice name)

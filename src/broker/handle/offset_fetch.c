@@ -92,7 +92,8 @@ static void authorise_topics(struct coordinated_item *item,
 
     for (int32_t t = 0; t < group->topics_count; t++) {
         struct wire_offset_fetch_response_offset_fetch_response_topics *topic = &group->topics[t];
-        bool is_allowed = authorise(item->c.req, AUTHORISE_DESCRIBE, AUTHORISE_TOPIC, topic->name);
+        bool is_allowed = (is_all ? authorise_quietly : authorise)(item->c.req, AUTHORISE_DESCRIBE,
+                                                                   AUTHORISE_TOPIC, topic->name);
 
         for (int32_t i = 0; i < topic->partitions_count && !is_allowed; i++) {
             wire_offset_fetch_response_offset_fetch_response_partitions_init(&topic->partitions[i]);

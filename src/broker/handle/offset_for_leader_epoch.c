@@ -76,8 +76,8 @@ static bool topic_start(struct ask *ask, int32_t t)
         &ask->out.topics[t];
     struct request *req = ask->all.req;
     const struct meta_topic *topic = meta_image_topic(req->shard->image, in->topic);
-    bool is_allowed = authorise(req, AUTHORISE_DESCRIBE, AUTHORISE_TOPIC, in->topic) ||
-                      authorise_cluster(req, AUTHORISE_CLUSTER_ACTION);
+    bool is_allowed = authorise_cluster_quietly(req, AUTHORISE_CLUSTER_ACTION) ||
+                      authorise(req, AUTHORISE_DESCRIBE, AUTHORISE_TOPIC, in->topic);
 
     out->topic = in->topic;
     out->partitions =

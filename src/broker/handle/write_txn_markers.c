@@ -118,7 +118,7 @@ static bool marker_start(struct writing *wr,
 
 static bool is_allowed(struct request *req)
 {
-    return authorise_cluster(req, AUTHORISE_ALTER) ||
+    return authorise_cluster_quietly(req, AUTHORISE_ALTER) ||
            authorise_cluster(req, AUTHORISE_CLUSTER_ACTION);
 }
 

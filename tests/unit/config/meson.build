@@ -1,4 +1,4 @@
-test_sources = files('test_config.c', 'test_encoding.c', 'test_explain.c', 'test_fail.c',
+test_sources = files('test_login.c', 'test_config.c', 'test_encoding.c', 'test_explain.c', 'test_fail.c',
                      'test_listener.c', 'test_properties.c', 'test_reference.c', 'test_topic.c',
                      'test_unit.c', 'test_kafka_env.c')
 

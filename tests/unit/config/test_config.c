@@ -81,11 +81,11 @@ static void names_are_known_unused_or_refused(void **state)
     refused("a\nb", "1", "unknown setting 'a?b'");
     refused("", "1", "unknown setting ''");
     set(c, "num.network.threads", "3", CONFIG_SOURCE_FILE);
-    set(c, "sasl.enabled.mechanisms", "PLAIN", CONFIG_SOURCE_FILE);
+    set(c, "sasl.kerberos.service.name", "kafka", CONFIG_SOURCE_FILE);
     set(c, "num.network.threads", "4", CONFIG_SOURCE_ENV);
     assert_string_equal(config_warning(c, CONFIG_TUNES),
                         "known to Kafka and not used here: "
-                        "num.network.threads, sasl.enabled.mechanisms");
+                        "num.network.threads, sasl.kerberos.service.name");
     set(c, "broker.id", "7", CONFIG_SOURCE_FILE);
     assert_int_equal(config_i64(c, CONFIG_NODE_ID), 7);
     config_free(c);
@@ -368,15 +368,10 @@ static void listeners_directories_and_roles_make_sense(void **state)
         {"listeners", "", "setting listeners: there is none that clients can connect to"},
         {"listeners", "CONTROLLER://:1",
          "setting listeners: there is none that clients can connect to"},
-        {"listeners", "SASL_SSL://h:1",
-         "setting listeners: SASL_SSL://h:1 would need SASL, which dlogd does not have: it serves "
-         "PLAINTEXT and SSL"},
-        {"listener.security.protocol.map", "A:SSL,PLAINTEXT:SASL_SSL",
-         "setting listeners: PLAINTEXT://127.0.0.1:9092 would need SASL, which dlogd does not "
-         "have: it serves PLAINTEXT and SSL"},
         {"listener.security.protocol.map", "PLAINTEXT:TLS",
          "setting listeners: PLAINTEXT://127.0.0.1:9092 has a protocol in "
-         "listener.security.protocol.map that is neither PLAINTEXT nor SSL"},
+         "listener.security.protocol.map that is none of PLAINTEXT, SSL, SASL_PLAINTEXT and "
+         "SASL_SSL"},
         {"log.dirs", "/a,/b, /a", "setting log.dirs: /a stands there twice"},
         {"log.dirs", ",", "setting log.dirs: 0 directories, not 1 to 16"},
         {"process.roles", "controller",
@@ -470,7 +465,8 @@ static void the_table_is_sound(void **state)
 
         assert_int_equal(e.id, id);
         assert_int_equal(config_find(text(e.name), scope), id);
-        assert_null(config_unused_find(text(e.name), scope));
+        if (strncmp(e.name, "sasl.", 5) != 0) /* the rest of that family is unused */
+            assert_null(config_unused_find(text(e.name), scope));
         assert_true(strlen(e.documentation) > 10);
         assert_null(strchr(e.documentation, '\n'));
         assert_null(strchr(e.documentation, '|'));

@@ -48,7 +48,7 @@ static void each_line_is_told_what_it_does(void **state)
              "remote.log.storage.system.enable=false\n"
              "ssl.key.password=secret\n"
              "listener.name.a.b.ssl.keystore.password=secret\n"
-             "sasl.enabled.mechanisms=PLAIN\n",
+             "sasl.kerberos.service.name=kafka\n",
              nothing_more, true,
              "      2  taken     num.partitions=1 (the default), but the environment says 4\n"
              "      3  changed   log.retention.hours=2 (default: 168)\n"
@@ -61,8 +61,8 @@ static void each_line_is_told_what_it_does(void **state)
              "      9  taken     remote.log.storage.system.enable (off, as it always is here)\n"
              "     10  changed   ssl.key.password=(hidden) (default: unset)\n"
              "     11  changed   ssl.keystore.password=(hidden) for the listener a.b only\n"
-             "     12  ignored   sasl.enabled.mechanisms: there is no SASL: nobody logs in with a "
-             "password\n"
+             "     12  ignored   sasl.kerberos.service.name: logins are PLAIN and SCRAM, without "
+             "Java classes\n"
              "dlogd starts with these settings: 3 taken, 4 changed, 2 ignored, 1 obsolete, 1 not "
              "kept\n");
 }
