@@ -32,11 +32,16 @@ For a name that does not exist, *dlog* suggests a similar one.
 # OPTIONS OF ALL COMMANDS
 
 *-b, --broker* _HOST:PORT_[,_HOST:PORT_...]
-	Where to find the broker. Default: *DLOG_BROKER* from the environment, or
-	localhost:9092.
+	Where to find the broker. Default: *DLOG_BROKER* from the environment, the
+	default profile, or localhost:9092.
+
+*-P, --profile* _NAME_
+	Use this cluster and login; see *PROFILES*. An empty name is none.
 
 *-X, --client-property* _NAME=VALUE_
-	Set a property of librdkafka; may repeat. It wins over what *dlog* sets.
+	Set a property of librdkafka; may repeat. It wins over the profile, and over what *dlog* sets.
+	Every command obeys *security.protocol*, *sasl.mechanism* (SCRAM-SHA-512, the default, SCRAM-SHA-256
+	or PLAIN), *sasl.username*, *sasl.password*, and the *ssl.* properties that name a CA, a certificate or a key.
 
 *-v, --verbose*
 	Say more on standard error: a summary, connection errors, librdkafka's log.
@@ -361,6 +366,78 @@ to the log of the broker as events *client_metrics*:
 *-j, --json*
 	One JSON object for each.
 
+## dlog acl add USER...
+
+Adds access control entries and prints them: one for each user, operation, resource and host. _USER_ is a login, the name
+in a certificate, or '\*' for everyone. The roles are those of kafka-acls.sh.
+
+*--producer*
+	Write, describe and create on the topics; write and describe on the transactional ids.
+
+*--consumer*
+	Read and describe on the topics; read on the groups.
+
+*--admin*
+	Everything, on the cluster and on all topics, groups and transactional ids.
+
+*-o, --operation* _NAME_[,_NAME_...]
+	all, read, write, create, delete, alter, describe, describe-configs, alter-configs, cluster-action,
+	idempotent-write or two-phase-commit; may repeat.
+
+*-t, --topic* _NAME_, *-g, --group* _NAME_, *--transactional-id* _ID_, *--cluster*
+	The resources; each may repeat. The name '\*' is all of that kind.
+
+*-p, --prefix*
+	All resources whose names begin with the names given.
+
+*--host* _ADDRESS_
+	Only from this address, or a range such as 10.0.0.0/8; may repeat. Default: from everywhere.
+
+*--deny*
+	Forbid it. An entry that denies wins over all that allow.
+
+*-j, --json*
+	An array of objects with principal, permission, operation, resource, name, pattern and host.
+
+## dlog acl list [USER...]
+
+Lists all entries. With users, or with the options for resources, it lists the entries that apply to them, also by '\*' or
+by a prefix.
+
+## dlog acl remove USER...
+
+Removes the entries that *dlog acl add* makes of the same options, and prints them. It fails if there is none.
+
+*--all*
+	Remove every entry that names these users.
+
+## dlog profile add NAME
+
+Saves *--broker*, a login and every *-X* under a name, after it has tried them. The first profile becomes the default.
+
+*-u, --user* _NAME_
+	Log in as this user, with SASL_SSL unless *-X security.protocol* says otherwise. The password comes from
+	*DLOG_PASSWORD*, the terminal or standard input.
+
+*--ca* _FILE_
+	The CA that signed the certificates of the brokers. Default: those that the system trusts.
+
+*--no-check*
+	Save it without connecting.
+
+## dlog profile list
+
+*-j, --json*
+	An array of objects with name, default, broker, protocol and user.
+
+## dlog profile use PROFILE
+
+Makes it the default.
+
+## dlog profile remove PROFILE
+
+Forgets it.
+
 ## dlog cluster status
 
 Says at a glance what is wrong and what to do about it: no controller and which voters are away, voters
@@ -561,7 +638,7 @@ It is the same node of the same cluster: never run both. *--data* and *--json* a
 ## dlog completion bash|zsh|fish
 
 Prints a script that lets a shell complete *dlog*, such as *source <(dlog completion bash)*. It asks *dlog
-completion topics* and *dlog completion groups* for names, which wait two seconds at most for a broker.
+completion topics*, *groups*, *users* and *profiles* for names, which wait two seconds at most for a broker.
 
 ## dlog log verify DIR...
 
@@ -703,6 +780,17 @@ with the first file there is. Use the other copy as the log instead.
 	One object a line for each range, with offset, offset_end (exclusive),
 	repaired and error (null, or why it is left).
 
+# PROFILES
+
+A profile says where a cluster is and how to log in. A command uses the first of these:
+
+. the profile that *--profile* or *DLOG_PROFILE* names;
+. with *--broker* or *DLOG_BROKER*, the profile that has these addresses, or else none: no password goes to another cluster;
+. the default profile.
+
+All profiles are in _~/.config/dlog/profiles_ (below *XDG_CONFIG_HOME*, if that is set), with the mode 0600. Its lines are
+_NAME_._PROPERTY_=_VALUE_, with the properties of librdkafka, and default=_NAME_. Passwords stand there as they are.
+
 # TIMES AND SIZES
 
 A moment is
@@ -739,7 +827,13 @@ the plain number: retention.ms=7d is sent as 604800000. 1M and 512M are refused,
 # ENVIRONMENT
 
 *DLOG_BROKER*
-	The broker, when *--broker* is not given.
+	The broker, when neither *--broker* nor a profile is named.
+
+*DLOG_PROFILE*
+	The profile, when *--profile* is not given.
+
+*DLOG_PASSWORD*
+	The password of the login. It wins over that of the profile.
 
 *NO_COLOR*
 	If set, no colour on a terminal either.

@@ -7,13 +7,12 @@
 
 #include "cli/cli_link.h"
 #include "cli/cli_nearest.h"
+#include "cli/cli_profile.h"
 #include "cli/cli_say.h"
 #include "cli/cli_show.h"
 #include "cli/cmd.h"
 
 enum { HELP_COLUMN = 34, HELP_TEXT_MAX = 64 };
-
-static const char BROKER_DEFAULT[] = "localhost:9092";
 
 static const struct cli_command *const COMMANDS[] = {
     &cli_produce,
@@ -34,6 +33,13 @@ static const struct cli_command *const COMMANDS[] = {
     &cli_txn_abort,
     &cli_config_describe,
     &cli_config_alter,
+    &cli_acl_add,
+    &cli_acl_list,
+    &cli_acl_remove,
+    &cli_profile_add,
+    &cli_profile_list,
+    &cli_profile_use,
+    &cli_profile_remove,
     &cli_cluster_status,
     &cli_cluster_brokers,
     &cli_cluster_quorum,
@@ -66,7 +72,8 @@ static const struct cli_command *const COMMANDS[] = {
 enum { COMMAND_COUNT = sizeof(COMMANDS) / sizeof(COMMANDS[0]) };
 
 static const struct cli_option GLOBAL_OPTIONS[] = {
-    {"broker", 'b', "HOST:PORT", "where the broker is (default $DLOG_BROKER or localhost:9092)"},
+    {"broker", 'b', "HOST:PORT", "the broker (default $DLOG_BROKER, the profile, localhost:9092)"},
+    {"profile", 'P', "NAME", "a cluster and login that `dlog profile add` has saved"},
     {"client-property", 'X', "NAME=VALUE", "set a property of librdkafka; may repeat"},
     {"verbose", 'v', NULL, "print more on standard error"},
     {"help", 'h', NULL, "this text"},
@@ -239,18 +246,26 @@ static void cli_init(struct cli *cli, const struct cli_args *args, FILE *out, FI
 }
 
 /* What the global options say, once all of them are read. */
-static void cli_settle(struct cli *cli)
+static enum err cli_settle(struct cli *cli, const struct cli_command *command,
+                           struct report *report)
 {
-    size_t at = 0;
+    enum err e = cli_profiles_open(cli->profiles, report);
 
     cli->verbose = cli_args_has(cli->args, "verbose");
-    for (size_t i = 0; i < CLI_PROPERTIES_MAX; i++)
-        cli->properties[i] = cli_args_next(cli->args, "client-property", &at);
-    cli->broker = cli_args_get(cli->args, "broker");
-    if (cli->broker == NULL)
-        cli->broker = getenv("DLOG_BROKER");
-    if (cli->broker == NULL || cli->broker[0] == 0)
-        cli->broker = BROKER_DEFAULT;
+    if (e == E_OK)
+        e = cli_profile_choose(cli, command->ignores_profile ? "" : NULL, report);
+    if (e != E_OK)
+        return e;
+    if (strncmp(cli->broker, "http", 4) == 0 && strstr(cli->broker, "://") != NULL)
+        report_set(report,
+                   "--broker %s: must be HOST:PORT of a listener, such as localhost:9092, "
+                   "and no URL",
+                   cli->broker);
+    else if (!cli_link_is_address(cli->broker))
+        report_set(report, "--broker %s: must be HOST:PORT, or several with commas", cli->broker);
+    else
+        return E_OK;
+    return E_INVAL;
 }
 
 /* Print --version or --help if asked for. */
@@ -277,6 +292,24 @@ static bool has_option(const struct cli_command *command, const char *name)
     return o != NULL && o->name != NULL;
 }
 
+static int misuse(const struct cli *cli, const struct cli_command *command, struct report *report)
+{
+    report_append(report, "; see dlog %s%s%s --help", command->noun != NULL ? command->noun : "",
+                  command->noun != NULL ? " " : "", command->verb);
+    return cli_usage_error(cli, report);
+}
+
+static int linked_run(struct cli *cli, const struct cli_command *command)
+{
+    struct cli_link *link = NULL;
+    struct report report = {0};
+    enum err e = cli_link_open(cli, &link, &report);
+    int code = e == E_OK ? command->ask(cli, link) : cli_failed(cli, e, &report);
+
+    cli_link_close(link);
+    return code;
+}
+
 static int command_run(struct cli *cli, const struct cli_command *command)
 {
     int words = cli_args_word_count(cli->args);
@@ -290,15 +323,31 @@ static int command_run(struct cli *cli, const struct cli_command *command)
         report_set(&report, "unexpected argument '%s'%s",
                    cli_args_word(cli->args, command->words_max),
                    has_option(command, "file") ? " (a file is given with --file)" : "");
-    if (report.text[0] != 0) {
-        report_append(&report, "; see dlog %s%s%s --help",
-                      command->noun != NULL ? command->noun : "", command->noun != NULL ? " " : "",
-                      command->verb);
-        return cli_usage_error(cli, &report);
-    }
-    code = command->run(cli);
+    if (report.text[0] != 0)
+        return misuse(cli, command, &report);
+    code = command->run != NULL ? command->run(cli) : linked_run(cli, command);
     e = cli_out_flush(cli, &report);
     return e == E_IO && code == CLI_DONE ? cli_fail(cli, &report) : code;
+}
+
+/* Runs it with the cluster and the login that the options and the profiles say. */
+static int settled_run(const struct cli *given, const struct cli_command *command)
+{
+    struct cli_profiles profiles;
+    struct cli_pairs properties;
+    struct report report = {0};
+    struct cli cli = *given;
+    enum err e;
+    int code;
+
+    cli_pairs_init(&properties);
+    cli.properties = &properties;
+    cli.profiles = &profiles;
+    e = cli_settle(&cli, command, &report);
+    code = e == E_OK ? command_run(&cli, command) : cli_failed(&cli, e, &report);
+    cli_profiles_release(&profiles);
+    cli_pairs_release(&properties);
+    return code;
 }
 
 /* `argv` holds the words of the command and what follows them; args has the options before. */
@@ -321,25 +370,11 @@ static int cli_run(struct cli *cli, struct cli_args *args, int argc, char **argv
         return no_command(cli, argv, argc);
     }
     tables.second = command->options;
-    if (cli_args_read(args, tables, argc - taken + 1, argv + taken - 1, &report) != E_OK) {
-        report_append(&report, "; see dlog %s%s%s --help",
-                      command->noun != NULL ? command->noun : "", command->noun != NULL ? " " : "",
-                      command->verb);
-        return cli_usage_error(cli, &report);
-    }
+    if (cli_args_read(args, tables, argc - taken + 1, argv + taken - 1, &report) != E_OK)
+        return misuse(cli, command, &report);
     if (answer_global(cli, command, NULL))
         return CLI_DONE;
-    cli_settle(cli);
-    if (strncmp(cli->broker, "http", 4) == 0 && strstr(cli->broker, "://") != NULL) {
-        report_set(&report, "--broker %s: must be HOST:PORT of a listener, such as %s, and no URL",
-                   cli->broker, BROKER_DEFAULT);
-        return cli_usage_error(cli, &report);
-    }
-    if (!cli_link_is_address(cli->broker)) {
-        report_set(&report, "--broker %s: must be HOST:PORT, or several with commas", cli->broker);
-        return cli_usage_error(cli, &report);
-    }
-    return command_run(cli, command);
+    return settled_run(cli, command);
 }
 
 int cli_main(int argc, char **argv, FILE *out, FILE *err)

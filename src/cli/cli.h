@@ -19,7 +19,9 @@
  */
 enum cli_exit { CLI_DONE = 0, CLI_FAILED = 1, CLI_USAGE = 2, CLI_DAMAGED = 3 };
 
-enum { CLI_PROPERTIES_MAX = 100 };
+struct cli_link;
+struct cli_pairs;
+struct cli_profiles;
 
 struct cli {
     FILE *out;         /* borrowed */
@@ -28,9 +30,11 @@ struct cli {
     bool err_terminal;
     bool colour; /* on `out` */
     bool verbose;
-    const char *broker;                             /* host:port[,host:port]... */
-    const struct cli_args *args;                    /* of this command, global options included */
-    const char *properties[CLI_PROPERTIES_MAX + 1]; /* NAME=VALUE after -X; NULL ends them */
+    const char *broker;            /* host:port[,host:port]... */
+    const struct cli_args *args;   /* of this command, global options included */
+    struct cli_profiles *profiles; /* all that dlog remembers */
+    const char *profile;           /* the one in use; NULL: none */
+    struct cli_pairs *properties;  /* of librdkafka: those of the profile, and -X */
 };
 
 struct cli_command {
@@ -42,7 +46,9 @@ struct cli_command {
     const char *summary; /* one line */
     const char *notes;   /* more for --help: what to know, then "Examples:" */
     const struct cli_option *options;
-    int (*run)(struct cli *cli); /* returns an enum cli_exit */
+    int (*run)(struct cli *cli);                        /* returns an enum cli_exit */
+    int (*ask)(struct cli *cli, struct cli_link *link); /* or this, with a link to the cluster */
+    bool ignores_profile; /* it manages profiles, and must work when the chosen one is gone */
 };
 
 /* The whole program. Returns an enum cli_exit. */
@@ -67,6 +73,9 @@ int cli_usage_error(const struct cli *cli, const struct report *report);
 /* The one of the two that fits the error: usage for E_INVAL. With an empty report, the error's
  * text. */
 int cli_failed(const struct cli *cli, enum err e, struct report *report);
+
+/* For one of Kafka's error codes that says that a right is missing: what to do. Else NULL. */
+const char *cli_refusal_text(int code);
 
 void cli_sleep_ms(int64_t ms);
 

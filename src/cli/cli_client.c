@@ -7,7 +7,8 @@
 #include "base/mem.h"
 #include "cli/cli.h"
 #include "cli/cli_link.h"
-#include "cli/cli_nearest.h"
+#include "cli/cli_names.h"
+#include "cli/cli_profile.h"
 #include "cli/cli_show.h"
 
 enum {
@@ -16,7 +17,6 @@ enum {
     TOPIC_MS_MAX = 5000, /* for a topic to be created */
     TRY_MS = 250,
     OFFSETS_MS_MAX = 15000,
-    PROPERTY_NAME_MAX = 128,
     TEXT_MAX = 512,
 };
 
@@ -28,6 +28,7 @@ struct cli_client {
     bool led;       /* a broker can be reached where the cluster says that it is */
     bool warned;    /* that contact was lost */
     bool down;
+    bool is_rejected;                /* a login or a handshake of TLS has failed */
     rd_kafka_resp_err_t reason_code; /* the last connection error */
     char reason[TEXT_MAX];
 };
@@ -43,8 +44,10 @@ static const struct cli_property COMMON[] = {
 
 const char *cli_client_error_text(rd_kafka_resp_err_t code)
 {
-    const char *text;
+    const char *text = cli_refusal_text(code);
 
+    if (text != NULL)
+        return text;
     switch ((int)code) {
     case RD_KAFKA_RESP_ERR_TOPIC_ALREADY_EXISTS:
         return "it exists already (--if-not-exists accepts that)";
@@ -97,6 +100,8 @@ static void on_error(rd_kafka_t *handle, int code, const char *text, void *opaqu
         cli_note(client->cli, "cannot go on: %s", fatal);
         return;
     }
+    if (code == RD_KAFKA_RESP_ERR__AUTHENTICATION || code == RD_KAFKA_RESP_ERR__SSL)
+        client->is_rejected = true;
     client->reason_code = code;
     snprintf(client->reason, sizeof(client->reason), "%s", text);
     if (client->cli->verbose)
@@ -129,28 +134,10 @@ static enum err set(rd_kafka_conf_t *conf, const char *name, const char *value,
     return E_INVAL;
 }
 
-/* -X name=value, given last and therefore strongest. */
-static enum err set_given(const struct cli_args *args, rd_kafka_conf_t *conf, struct report *report)
-{
-    char name[PROPERTY_NAME_MAX];
-    const char *value;
-    const char *given;
-    enum err e = E_OK;
-    size_t at = 0;
-
-    while (e == E_OK && (given = cli_args_next(args, "client-property", &at)) != NULL) {
-        if (cli_args_pair(given, sizeof(name), name, &value) != E_OK) {
-            report_set(report, "-X %s: must be NAME=VALUE", given);
-            return E_INVAL;
-        }
-        e = set(conf, name, value, report);
-    }
-    return e;
-}
-
 static enum err conf_fill(struct cli_client *client, rd_kafka_conf_t *conf, struct report *report)
 {
     const struct cli_client_options *options = &client->options;
+    const struct cli_pair *given;
     enum err e = E_OK;
 
     for (size_t i = 0; e == E_OK && i < sizeof(COMMON) / sizeof(COMMON[0]); i++)
@@ -159,8 +146,8 @@ static enum err conf_fill(struct cli_client *client, rd_kafka_conf_t *conf, stru
         e = set(conf, "bootstrap.servers", client->cli->broker, report);
     for (size_t i = 0; e == E_OK && i < options->property_count; i++)
         e = set(conf, options->properties[i].name, options->properties[i].value, report);
-    if (e == E_OK)
-        e = set_given(client->cli->args, conf, report);
+    for (size_t i = 0; e == E_OK && (given = cli_pairs_at(client->cli->properties, i)) != NULL; i++)
+        e = set(conf, given->name, given->value, report); /* last, and therefore strongest */
     rd_kafka_conf_set_opaque(conf, client);
     rd_kafka_conf_set_error_cb(conf, on_error);
     rd_kafka_conf_set_log_cb(conf, on_log);
@@ -186,6 +173,8 @@ enum err cli_client_open(const struct cli *cli, const struct cli_client_options 
                          conf, text, sizeof(text));
         if (client->handle == NULL) {
             report_set(report, "broker %s: %s", cli->broker, text);
+            if (strstr(text, "sasl.password") != NULL)
+                report_append(report, "; " CLI_PROFILE_LOGIN_ADVICE);
             e = E_INVAL;
         }
     }
@@ -227,14 +216,11 @@ static enum err unreachable(const struct cli_client *client, struct report *repo
 {
     const char *broker = client->cli->broker;
     bool is_refused = strstr(client->reason, "refused") != NULL;
-    struct cli_link *link;
 
     /* librdkafka says little of who answers, and nothing when a connection ends that was up. */
-    if (!is_refused && client->reason_code != RD_KAFKA_RESP_ERR__RESOLVE) {
-        if (cli_link_open(client->cli, &link, report) != E_OK)
-            return E_TIMEOUT;
-        cli_link_close(link);
-    }
+    if ((!is_refused || client->is_rejected) && client->reason_code != RD_KAFKA_RESP_ERR__RESOLVE &&
+        cli_link_try(client->cli, report) != E_OK)
+        return E_TIMEOUT;
     if (client->reason_code == RD_KAFKA_RESP_ERR__RESOLVE)
         report_set(report, "cannot reach %s: the host name does not resolve; check --broker",
                    broker);
@@ -253,7 +239,7 @@ static bool is_hopeless(const struct cli_client *client, int64_t waited_ms)
 {
     if (waited_ms >= CONTACT_MS_MAX)
         return true;
-    return waited_ms >= DOWN_MS && client->down;
+    return waited_ms >= DOWN_MS && (client->down || client->is_rejected);
 }
 
 /* What the answer says about the one topic asked for. */
@@ -340,7 +326,7 @@ static enum err check_brokers(struct cli_client *client, const struct rd_kafka_m
 
     while (!client->led && metadata->broker_cnt > 0) {
         for (int i = 0; i < metadata->broker_cnt && !client->led; i++)
-            client->led = cli_link_reaches(client->cli, slice_of_text(metadata->brokers[i].host),
+            client->led = cli_link_reaches(slice_of_text(metadata->brokers[i].host),
                                            metadata->brokers[i].port);
         if (!client->led && now_ms() - began_ms > DOWN_MS) {
             report_set(report,

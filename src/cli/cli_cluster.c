@@ -5,7 +5,7 @@
 #include "base/mem.h"
 #include "base/parse.h"
 #include "cli/cli.h"
-#include "cli/cli_nearest.h"
+#include "cli/cli_names.h"
 #include "wire/describe_cluster.h"
 #include "wire/error.h"
 #include "wire/find_coordinator.h"
@@ -63,7 +63,8 @@ enum err cli_cluster_topic(struct cli_link *link, const char *name,
         return E_NOT_FOUND;
     }
     if (metadata->topics[0].error_code != WIRE_ERROR_NONE) {
-        report_set(report, "topic %s: %s", name, wire_error_text(metadata->topics[0].error_code));
+        report_set(report, "topic %s: %s", name,
+                   cli_link_error_text(metadata->topics[0].error_code));
         return E_IO;
     }
     *topic_out = &metadata->topics[0];

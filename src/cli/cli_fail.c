@@ -5,6 +5,7 @@
 #include "cli/cli.h"
 #include "cli/cli_say.h"
 #include "cli/cli_show.h"
+#include "wire/error.h"
 
 /* How a command says what went wrong, and ends. */
 
@@ -32,6 +33,27 @@ int cli_failed(const struct cli *cli, enum err e, struct report *report)
     if (report->text[0] == 0)
         report_set(report, "%s", err_text(e));
     return e == E_INVAL ? cli_usage_error(cli, report) : cli_fail(cli, report);
+}
+
+#define REFUSAL(on, options)                         \
+    "not authorized: this user lacks a right on " on \
+    "; `dlog acl list USER` shows the rights, and "  \
+    "an administrator adds one with `dlog acl add USER " options "`"
+
+const char *cli_refusal_text(int code)
+{
+    switch (code) {
+    case WIRE_ERROR_TOPIC_AUTHORIZATION_FAILED:
+        return REFUSAL("the topic", "--producer|--consumer|--operation NAME --topic TOPIC");
+    case WIRE_ERROR_GROUP_AUTHORIZATION_FAILED:
+        return REFUSAL("the group", "--consumer|--operation NAME --group GROUP");
+    case WIRE_ERROR_CLUSTER_AUTHORIZATION_FAILED:
+        return REFUSAL("the cluster", "--operation NAME --cluster");
+    case WIRE_ERROR_TRANSACTIONAL_ID_AUTHORIZATION_FAILED:
+        return REFUSAL("the transactional id", "--producer --transactional-id ID");
+    default:
+        return NULL;
+    }
 }
 
 void cli_sleep_ms(int64_t ms)

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/base64.h"
 #include "base/utf8.h"
 
 enum { NUMBER_TEXT_MAX = 24 };
@@ -139,24 +140,15 @@ void cli_json_numbers(struct cli_json *j, const struct cli_json_number *at, size
 
 void cli_json_base64(struct cli_json *j, struct slice bytes)
 {
-    static const char DIGITS[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+    enum { CHUNK_SIZE = 3 * 256 }; /* only the last one gets padding */
+    char text[BASE64_SIZE(CHUNK_SIZE)];
 
     separate(j);
     put(j, "\"", 1);
-    for (size_t at = 0; at < bytes.size; at += 3) {
-        size_t left = bytes.size - at;
-        uint32_t group = (uint32_t)bytes.at[at] << 16;
-        char text[4];
+    for (size_t at = 0; at < bytes.size; at += CHUNK_SIZE) {
+        size_t size = bytes.size - at < CHUNK_SIZE ? bytes.size - at : CHUNK_SIZE;
 
-        if (left > 1)
-            group |= (uint32_t)bytes.at[at + 1] << 8;
-        if (left > 2)
-            group |= bytes.at[at + 2];
-        text[0] = DIGITS[group >> 18];
-        text[1] = DIGITS[group >> 12 & 63];
-        text[2] = left > 1 ? DIGITS[group >> 6 & 63] : '=';
-        text[3] = left > 2 ? DIGITS[group & 63] : '=';
-        put(j, text, sizeof(text));
+        put(j, text, base64_encode(slice_of(bytes.at + at, size), text));
     }
     put(j, "\"", 1);
 }

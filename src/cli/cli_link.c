@@ -1,23 +1,19 @@
 #include "cli/cli_link.h"
 
-#include <errno.h>
-#include <netdb.h>
-#include <netinet/in.h>
-#include <netinet/tcp.h>
-#include <poll.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/socket.h>
-#include <unistd.h>
 
 #include "base/mem.h"
 #include "base/parse.h"
 #include "cli/cli.h"
-#include "cli/cli_secure.h"
+#include "cli/cli_login.h"
+#include "cli/cli_profile.h"
+#include "cli/cli_socket.h"
 #include "wire/api.h"
 #include "wire/api_versions.h"
 #include "wire/error.h"
 #include "wire/header.h"
+#include "wire/metadata.h"
 
 enum {
     CONNECT_MS = 5 * 1000, /* and until the first answer */
@@ -39,9 +35,7 @@ struct versions {
 
 struct cli_link {
     const struct cli *cli;
-    int fd;
-    struct cli_secure *secure; /* TLS on it; NULL: plain */
-    int patience_ms;
+    struct cli_socket *socket;
     char name[CLI_LINK_NAME_SIZE];
     struct arena arena;
     struct buf out;
@@ -56,110 +50,30 @@ struct cli_link {
     struct versions versions[APIS_MAX];
 };
 
-/* ---- the socket ---- */
-
-static bool wait_for(const struct cli_link *link, short events, int ms)
-{
-    struct pollfd fd = {.fd = link->fd, .events = events};
-    int count;
-
-    do
-        count = poll(&fd, 1, ms);
-    while (count < 0 && errno == EINTR);
-    return count > 0;
-}
-
-static enum err try_address(struct cli_link *link, const struct addrinfo *at)
-{
-    int one = 1;
-    int failed = 0;
-    socklen_t size = sizeof(failed);
-
-    link->fd = socket(at->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    if (link->fd < 0)
-        return E_IO;
-    if (connect(link->fd, at->ai_addr, at->ai_addrlen) == 0 ||
-        (errno == EINPROGRESS && wait_for(link, POLLOUT, link->patience_ms) &&
-         getsockopt(link->fd, SOL_SOCKET, SO_ERROR, &failed, &size) == 0 && failed == 0)) {
-        setsockopt(link->fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof(one));
-        return E_OK;
-    }
-    close(link->fd);
-    link->fd = -1;
-    return E_TIMEOUT;
-}
-
 static enum err connect_to(struct cli_link *link, const char *host, const char *port,
-                           struct report *report)
+                           int patience_ms, struct report *report)
 {
-    struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
-    struct addrinfo *found = NULL;
-    enum err e = E_TIMEOUT;
+    enum err e = cli_socket_open(host, port, patience_ms, &link->socket);
 
     snprintf(link->name, sizeof(link->name), "%s:%s", host, port);
-    if (getaddrinfo(host, port, &hints, &found) != 0) {
-        report_set(report, "cannot reach %s: the host name does not resolve%s", link->name,
-                   link->is_given ? "; check --broker" : "");
-        return E_TIMEOUT;
-    }
-    for (const struct addrinfo *at = found; at != NULL && e != E_OK; at = at->ai_next)
-        e = try_address(link, at);
-    freeaddrinfo(found);
-    if (e != E_OK)
-        report_set(report, "cannot reach %s%s", link->name,
-                   link->is_given ? ": is dlogd running? start it with `dlogd` or pass --broker"
-                                  : "");
-    return e;
-}
-
-static enum err send_all(struct cli_link *link)
-{
-    size_t sent = 0;
-
-    if (link->secure != NULL)
-        return cli_secure_send(link->secure, link->out.at, link->out.size);
-    while (sent < link->out.size) {
-        ssize_t n = send(link->fd, link->out.at + sent, link->out.size - sent, MSG_NOSIGNAL);
-
-        if (n > 0)
-            sent += (size_t)n;
-        else if (n < 0 && errno == EINTR)
-            continue;
-        else if (n < 0 && errno != EAGAIN)
-            return E_CLOSED;
-        else if (!wait_for(link, POLLOUT, link->patience_ms))
-            return E_TIMEOUT;
-    }
-    return E_OK;
-}
-
-static enum err receive(const struct cli_link *link, uint8_t *at, size_t size)
-{
-    enum err e = E_OK;
-
-    if (link->secure != NULL)
-        return cli_secure_receive(link->secure, at, size);
-    while (e == E_OK && size > 0) {
-        ssize_t n = recv(link->fd, at, size, 0);
-
-        if (n > 0) {
-            at += n;
-            size -= (size_t)n;
-        } else if (n < 0 && errno == EINTR)
-            continue;
-        else if (n == 0 || errno != EAGAIN)
-            e = E_CLOSED;
-        else if (!wait_for(link, POLLIN, link->patience_ms))
-            e = E_TIMEOUT;
-    }
-    return e;
+    if (e == E_OK)
+        return E_OK;
+    report_set(report, "cannot reach %s", link->name);
+    if (link->is_given && link->cli->profile != NULL)
+        report_append(report, " of profile %s", link->cli->profile);
+    if (e == E_NOT_FOUND)
+        report_append(report, ": the host name does not resolve%s",
+                      link->is_given ? "; check --broker" : "");
+    else if (link->is_given)
+        report_append(report, ": is dlogd running? start it with `dlogd` or pass --broker");
+    return E_TIMEOUT;
 }
 
 static enum err receive_frame(struct cli_link *link)
 {
     uint8_t prefix[PREFIX_SIZE];
     struct reader r = reader_init(prefix, sizeof(prefix));
-    enum err e = receive(link, prefix, sizeof(prefix));
+    enum err e = cli_socket_receive(link->socket, prefix, sizeof(prefix));
     int32_t size;
 
     if (e != E_OK)
@@ -170,7 +84,7 @@ static enum err receive_frame(struct cli_link *link)
         return E_CORRUPT;
     link->in = arena_alloc(&link->arena, (size_t)size + 1);
     link->in_size = (size_t)size;
-    return link->in == NULL ? E_NOMEM : receive(link, link->in, (size_t)size);
+    return link->in == NULL ? E_NOMEM : cli_socket_receive(link->socket, link->in, (size_t)size);
 }
 
 /* ---- calls ---- */
@@ -235,6 +149,27 @@ enum err cli_link_begin(struct cli_link *link, int16_t key, int16_t version_max,
     return E_OK;
 }
 
+/* A broker gives no reason when it closes a connection; the moment tells the likely one. */
+static const char *closing_advice(const struct cli_link *link)
+{
+    enum { AT_VERSIONS = 1, AT_FIRST_REQUEST = 2 };
+    bool has_tls = cli_profile_wants_tls(link->cli);
+
+    if (link->correlation_id == AT_VERSIONS && !has_tls)
+        return ": if it speaks TLS, save how to log in with `dlog profile add NAME --broker "
+               "HOST:PORT --ca CA.pem [--user USER]`, or pass -X security.protocol=ssl -X "
+               "ssl.ca.location=CA.pem";
+    if (link->correlation_id == AT_VERSIONS)
+        return ": if it wants a certificate, pass -X ssl.certificate.location=FILE -X "
+               "ssl.key.location=FILE";
+    if (link->correlation_id != AT_FIRST_REQUEST || cli_profile_wants_login(link->cli))
+        return "";
+    return has_tls ? ": if it wants a login, save one with `dlog profile add NAME --broker "
+                     "HOST:PORT --ca CA.pem --user USER`"
+                   : ": if it wants a login, save one with `dlog profile add NAME --broker "
+                     "HOST:PORT --user USER -X security.protocol=sasl_plaintext`";
+}
+
 static enum err failed(const struct cli_link *link, enum err e, struct report *report)
 {
     if (e == E_TIMEOUT)
@@ -247,10 +182,7 @@ static enum err failed(const struct cli_link *link, enum err e, struct report *r
     else if (e == E_CORRUPT)
         report_set(report, "%s does not speak Kafka's protocol: is it the right port?", link->name);
     else if (e == E_CLOSED)
-        report_set(report,
-                   "%s closed the connection: if it speaks TLS, pass -X security.protocol=ssl -X "
-                   "ssl.ca.location=CA.pem",
-                   link->name);
+        report_set(report, "%s closed the connection%s", link->name, closing_advice(link));
     else
         report_set(report, "%s: %s", link->name, err_text(e));
     return e;
@@ -271,7 +203,7 @@ enum err cli_link_finish(struct cli_link *link, struct reader *answer_out, struc
     writer_i32_at(&link->writer, 0, (int32_t)(link->out.size - PREFIX_SIZE));
     e = writer_done(&link->writer);
     if (e == E_OK)
-        e = send_all(link);
+        e = cli_socket_send(link->socket, link->out.at, link->out.size);
     if (e == E_OK)
         e = receive_frame(link);
     if (e != E_OK)
@@ -284,14 +216,19 @@ enum err cli_link_finish(struct cli_link *link, struct reader *answer_out, struc
     return E_OK;
 }
 
+const char *cli_link_error_text(int16_t code)
+{
+    return cli_refusal_text(code) != NULL ? cli_refusal_text(code) : wire_error_text(code);
+}
+
 enum err cli_link_error(int16_t code, struct slice message, const char *what, struct report *report)
 {
     if (code == 0)
         return E_OK;
-    if (message.size > 0)
+    if (message.size > 0 && cli_refusal_text(code) == NULL)
         report_set(report, "cannot %s: %.*s", what, (int)message.size, (const char *)message.at);
     else
-        report_set(report, "cannot %s: %s", what, wire_error_text(code));
+        report_set(report, "cannot %s: %s", what, cli_link_error_text(code));
     return E_IO;
 }
 
@@ -343,23 +280,21 @@ static enum err open_at(const struct cli *cli, const struct place *at, struct cl
     enum err e;
 
     link->cli = cli;
-    link->fd = -1;
-    link->patience_ms = at->open_ms;
     link->is_given = at->is_given;
     arena_init(&link->arena, ARENA_MAX);
     buf_init(&link->out, FRAME_MAX);
-    e = connect_to(link, at->host, at->port, report);
-    if (e == E_OK)
-        e = cli_secure_open(cli->properties,
-                            &(struct cli_secure_socket){link->fd, at->host, at->open_ms},
-                            &link->secure, report);
+    e = connect_to(link, at->host, at->port, at->open_ms, report);
+    if (e == E_OK && cli_profile_wants_tls(cli))
+        e = cli_socket_secure(link->socket, cli, at->host, report);
     if (e == E_OK)
         e = versions_ask(link, report);
+    if (e == E_OK && cli_profile_wants_login(cli))
+        e = cli_login(cli, link, report);
     if (e != E_OK) {
         cli_link_close(link);
         return e;
     }
-    link->patience_ms = at->answer_ms;
+    cli_socket_set_patience(link->socket, at->answer_ms);
     *link_out = link;
     return E_OK;
 }
@@ -390,29 +325,27 @@ enum err cli_link_open_soon(const struct cli *cli, struct slice host, int32_t po
     return open_at(cli, &at, link_out, report);
 }
 
-bool cli_link_reaches(const struct cli *cli, struct slice host, int32_t port)
+bool cli_link_reaches(struct slice host, int32_t port)
 {
     struct place at = place_of(host, port);
-    struct cli_link link = {.cli = cli, .fd = -1, .patience_ms = SOON_MS};
-    bool is_there = connect_to(&link, at.host, at.port, NULL) == E_OK;
+    struct cli_socket *socket = NULL;
+    enum err e = cli_socket_open(at.host, at.port, SOON_MS, &socket);
 
-    if (link.fd >= 0)
-        close(link.fd);
-    return is_there;
+    cli_socket_close(socket);
+    return e == E_OK;
 }
 
 /* "host:port", "[::1]:9092" or "host". False: none of them. */
 static bool address_cut(struct slice text, char host_out[HOST_MAX], char port_out[PORT_SIZE])
 {
-    static const char SCHEME[] = "PLAINTEXT://"; /* as in listeners */
-    size_t scheme = sizeof(SCHEME) - 1, colon;
+    const uint8_t *scheme_end = memmem(text.at, text.size, "://", 3); /* as in listeners */
     struct slice host;
     int64_t port = 9092;
+    size_t colon;
 
-    if (text.size > scheme && memcmp(text.at, SCHEME, scheme) == 0)
-        text = slice_of(text.at + scheme, text.size - scheme);
+    if (scheme_end != NULL)
+        text = slice_of(scheme_end + 3, text.size - (size_t)(scheme_end + 3 - text.at));
     colon = text.size;
-
     for (size_t i = 0; i < text.size; i++) {
         if (text.at[i] == ':')
             colon = i;
@@ -469,6 +402,8 @@ static enum err open_any(const struct cli *cli, int open_ms, struct cli_link **l
     enum err e = E_INVAL;
 
     while (e != E_OK && address_next(&rest, &item)) {
+        bool is_refused = e == E_DENIED; /* which tells more than a broker that is down */
+        struct report why = {0};
         struct place at = {.open_ms = open_ms, .answer_ms = CLI_LINK_TIMEOUT_MS, .is_given = true};
 
         if (!address_cut(item, at.host, at.port)) {
@@ -476,7 +411,11 @@ static enum err open_any(const struct cli *cli, int open_ms, struct cli_link **l
                        cli->broker);
             return E_INVAL;
         }
-        e = open_at(cli, &at, link_out, report);
+        e = open_at(cli, &at, link_out, &why);
+        if (e == E_TIMEOUT && is_refused)
+            e = E_DENIED;
+        else if (e != E_OK)
+            report_set(report, "%s", why.text[0] != 0 ? why.text : err_text(e));
     }
     return e;
 }
@@ -490,13 +429,26 @@ enum err cli_link_open(const struct cli *cli, struct cli_link **link_out, struct
     return e == E_TIMEOUT ? open_any(cli, CONNECT_MS, link_out, report) : e;
 }
 
+enum err cli_link_try(const struct cli *cli, struct report *report)
+{
+    struct wire_metadata_request in;
+    struct wire_metadata_response out;
+    struct cli_link *link = NULL;
+    enum err e = cli_link_open(cli, &link, report);
+
+    wire_metadata_request_init(&in);
+    in.topics_count = 0;
+    if (e == E_OK)
+        e = CLI_LINK_CALL(link, metadata, METADATA, &in, &out, report);
+    cli_link_close(link);
+    return e;
+}
+
 void cli_link_close(struct cli_link *link)
 {
     if (link == NULL)
         return;
-    cli_secure_close(link->secure);
-    if (link->fd >= 0)
-        close(link->fd);
+    cli_socket_close(link->socket);
     arena_release(&link->arena);
     buf_release(&link->out);
     mem_free(link);

@@ -13,7 +13,8 @@ struct cli;
 
 /*
  * Link: one connection to one broker, for what librdkafka cannot ask: a request out, its answer in,
- * by the codecs of wire/. Blocking, with a time-out; plain text.
+ * by the codecs of wire/. Blocking, with a time-out; in TLS and logged in, if the properties of
+ * `cli` ask for that.
  *
  *     e = cli_link_open(cli, &link, &report);
  *     CLI_LINK_CALL(link, list_groups, LIST_GROUPS, &in, &out, &report)
@@ -35,6 +36,7 @@ bool cli_link_is_address(const char *broker);
  * To the first of --broker that answers; of several, one that is slow is asked last.
  *
  *   E_TIMEOUT  nobody answers; the report says what to do
+ *   errors of cli_socket_secure() and cli_login()
  */
 NODISCARD enum err cli_link_open(const struct cli *cli, struct cli_link **link_out,
                                  struct report *report);
@@ -49,8 +51,14 @@ NODISCARD enum err cli_link_open_soon(const struct cli *cli, struct slice host, 
                                       struct cli_link **link_out, struct report *report);
 void cli_link_close(struct cli_link *link); /* NULL is fine */
 
+/*
+ * Does the cluster serve this client? Opens a link and sends one request, because a listener shows
+ * only then that it wants a login. Errors of both.
+ */
+NODISCARD enum err cli_link_try(const struct cli *cli, struct report *report);
+
 /* Does anybody listen there? Waits a second at most. */
-bool cli_link_reaches(const struct cli *cli, struct slice host, int32_t port);
+bool cli_link_reaches(struct slice host, int32_t port);
 
 /* "host:port" that it is connected to. */
 const char *cli_link_name(const struct cli_link *link);
@@ -82,6 +90,9 @@ NODISCARD enum err cli_link_finish(struct cli_link *link, struct reader *answer_
 
 /* The answer did not decode. */
 NODISCARD enum err cli_link_broken(const struct cli_link *link, struct report *report);
+
+/* Words for an error code, with the next step where a right is missing; static. */
+const char *cli_link_error_text(int16_t code);
 
 /* An error code in an answer, for people: "cannot WHAT: ...". Returns E_IO, or E_OK for none. */
 NODISCARD enum err cli_link_error(int16_t code, struct slice message, const char *what,

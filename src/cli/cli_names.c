@@ -1,6 +1,8 @@
 #include "cli/cli_names.h"
 
 #include "cli/cli_cluster.h"
+#include "cli/cli_nearest.h"
+#include "wire/describe_user_scram_credentials.h"
 #include "wire/list_groups.h"
 #include "wire/metadata.h"
 
@@ -42,4 +44,71 @@ enum err cli_names_groups(const struct cli *cli, struct cli_link *link, struct c
     struct round round = {.round.ask = groups_of_broker, .names = names};
 
     return cli_cluster_ask_all(cli, link, &round.round, report);
+}
+
+enum err cli_names_ask_users(struct cli_link *link,
+                             struct wire_describe_user_scram_credentials_response *out,
+                             struct report *report)
+{
+    struct wire_describe_user_scram_credentials_request in = {.users_count = -1};
+    enum err e = CLI_LINK_CALL(link, describe_user_scram_credentials,
+                               DESCRIBE_USER_SCRAM_CREDENTIALS, &in, out, report);
+
+    return e == E_OK ? cli_link_error(out->error_code, out->error_message, "list the users", report)
+                     : e;
+}
+
+enum err cli_names_users(struct cli_link *link, struct cli_names *names, struct report *report)
+{
+    struct wire_describe_user_scram_credentials_response out;
+    enum err e = cli_names_ask_users(link, &out, report);
+
+    for (int32_t i = 0; e == E_OK && i < out.results_count; i++)
+        names->take(names, out.results[i].user);
+    return e;
+}
+
+/* ---- what was perhaps meant ---- */
+
+struct search {
+    struct cli_names names;
+    struct cli_nearest nearest;
+};
+
+static void search_take(struct cli_names *names, struct slice name)
+{
+    cli_nearest_try(&((struct search *)names)->nearest, name);
+}
+
+void cli_nearest_topic_of(struct cli_link *link, struct slice name, struct report *report)
+{
+    struct search search = {.names.take = search_take, .nearest = cli_nearest_init(name)};
+    struct report ignored = {0};
+
+    if (cli_names_topics(link, &search.names, &ignored) == E_OK)
+        cli_nearest_tell(&search.nearest, report);
+}
+
+void cli_nearest_topic(const struct cli *cli, struct slice name, struct report *report)
+{
+    struct report ignored = {0};
+    struct cli_link *link;
+
+    if (cli_link_open(cli, &link, &ignored) != E_OK)
+        return;
+    cli_nearest_topic_of(link, name, report);
+    cli_link_close(link);
+}
+
+void cli_nearest_group(const struct cli *cli, struct slice name, struct report *report)
+{
+    struct search search = {.names.take = search_take, .nearest = cli_nearest_init(name)};
+    struct report ignored = {0};
+    struct cli_link *link;
+
+    if (cli_link_open(cli, &link, &ignored) != E_OK)
+        return;
+    if (cli_names_groups(cli, link, &search.names, &ignored) == E_OK)
+        cli_nearest_tell(&search.nearest, report);
+    cli_link_close(link);
 }

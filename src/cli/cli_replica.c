@@ -83,7 +83,7 @@ static enum err answer_take(struct cli_replica *r,
     }
     if (p->error_code != WIRE_ERROR_NONE) {
         report_set(report, "%s, offset %lld: %s", cli_link_name(r->link), (long long)r->at,
-                   wire_error_text(p->error_code));
+                   cli_link_error_text(p->error_code));
         return p->error_code == WIRE_ERROR_CORRUPT_MESSAGE ? E_CORRUPT : E_IO;
     }
     r->start = p->log_start_offset;

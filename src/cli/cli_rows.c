@@ -7,6 +7,8 @@
 
 enum { OUTPUT_MAX = 1 << 30, IDS_TEXT_SIZE = 1024 };
 
+const struct cli_option cli_rows_options[] = {CLI_ROWS_OPTION, {NULL, 0, NULL, NULL}};
+
 void cli_rows_init(struct cli_rows *r, const struct cli *cli, const struct cli_column *columns,
                    size_t count)
 {
@@ -60,6 +62,16 @@ void cli_rows_i64(struct cli_rows *r, int64_t value)
         cli_json_i64(&r->json, value);
     else
         cli_table_cell(&r->table, "%lld", (long long)value);
+    end(r);
+}
+
+void cli_rows_bool(struct cli_rows *r, bool value)
+{
+    begin(r);
+    if (r->is_json)
+        cli_json_bool(&r->json, value);
+    else
+        cli_table_cell(&r->table, "%s", value ? "yes" : "no");
     end(r);
 }
 

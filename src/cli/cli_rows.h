@@ -6,6 +6,7 @@
 
 #include "base/report.h"
 #include "base/slice.h"
+#include "cli/cli_args.h"
 #include "cli/cli_json.h"
 #include "cli/cli_table.h"
 
@@ -46,6 +47,7 @@ void cli_rows_init(struct cli_rows *r, const struct cli *cli, const struct cli_c
 void cli_rows_slice(struct cli_rows *r, struct slice text); /* NULL: null, and "-" */
 void cli_rows_text(struct cli_rows *r, const char *text);
 void cli_rows_i64(struct cli_rows *r, int64_t value);
+void cli_rows_bool(struct cli_rows *r, bool value);                       /* "yes" or "no" */
 void cli_rows_ids(struct cli_rows *r, const int32_t *ids, int32_t count); /* "1,2" and [1,2] */
 void cli_rows_none(struct cli_rows *r);                                   /* null, and "-" */
 
@@ -55,3 +57,10 @@ NODISCARD enum err cli_rows_take(struct cli_rows *r, struct buf *out);
 /* Print and release; the exit code of the command. */
 int cli_rows_print(struct cli_rows *r);
 void cli_rows_release(struct cli_rows *r);
+
+/* For the table of options; and the table of a command that has no other. */
+#define CLI_ROWS_OPTION                               \
+    {                                                 \
+        "json", 'j', NULL, "an array of JSON objects" \
+    }
+extern const struct cli_option cli_rows_options[];

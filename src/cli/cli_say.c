@@ -10,6 +10,8 @@
 
 enum { OUTPUT_MAX = 1024 * 1024, TEXT_SIZE = 8192 };
 
+const struct cli_option cli_say_options[] = {CLI_SAY_OPTION, {NULL, 0, NULL, NULL}};
+
 static void say_json(const struct cli *cli, struct cli_fields fields)
 {
     struct buf text;

@@ -3,6 +3,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "cli/cli_args.h"
+
 struct cli;
 
 /*
@@ -33,8 +35,9 @@ struct cli_fields {
 __attribute__((format(printf, 3, 4))) void cli_say(const struct cli *cli, struct cli_fields fields,
                                                    const char *format, ...);
 
-/* For the table of options. */
+/* For the table of options; and the table of a command that has no other. */
 #define CLI_SAY_OPTION                                \
     {                                                 \
         "json", 'j', NULL, "one JSON object for each" \
     }
+extern const struct cli_option cli_say_options[];

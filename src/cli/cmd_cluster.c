@@ -11,25 +11,20 @@
 
 /* dlog cluster brokers, unregister: which there are, and where; one that will not come back. */
 
-static int brokers_run(struct cli *cli)
+static int brokers_ask(struct cli *cli, struct cli_link *link)
 {
     static const struct cli_column COLUMNS[] = {{">ID", "id"},      {"ADDRESS", "host"},
                                                 {">PORT", "port"},  {"RACK", "rack"},
                                                 {"STATE", "state"}, {"ROLE", "role"}};
     struct wire_describe_cluster_response out;
-    struct cli_link *link = NULL;
     struct report report = {0};
     struct cli_quorum quorum;
     int32_t controller = -1;
     struct cli_rows rows;
-    enum err e = cli_link_open(cli, &link, &report);
+    enum err e = cli_cluster_describe(link, &out, &report);
 
-    if (e == E_OK)
-        e = cli_cluster_describe(link, &out, &report);
-    if (e != E_OK) {
-        cli_link_close(link);
+    if (e != E_OK)
         return cli_failed(cli, e, &report);
-    }
     if (cli_quorum_ask(link, &quorum, &report) == E_OK)
         controller = quorum.log->leader_id;
     cli_rows_init(&rows, cli, COLUMNS, 6);
@@ -41,14 +36,8 @@ static int brokers_run(struct cli *cli)
         cli_rows_text(&rows, out.brokers[i].is_fenced ? "fenced" : "active");
         cli_rows_text(&rows, out.brokers[i].broker_id == controller ? "controller" : "");
     }
-    cli_link_close(link);
     return cli_rows_print(&rows);
 }
-
-static const struct cli_option JSON_OPTIONS[] = {
-    {"json", 'j', NULL, "an array of JSON objects"},
-    {NULL, 0, NULL, NULL},
-};
 
 const struct cli_command cli_cluster_brokers = {
     .noun = "cluster",
@@ -57,8 +46,8 @@ const struct cli_command cli_cluster_brokers = {
     .summary = "list the brokers",
     .notes = "Examples:\n"
              "  dlog cluster brokers\n",
-    .options = JSON_OPTIONS,
-    .run = brokers_run,
+    .options = cli_rows_options,
+    .ask = brokers_ask,
 };
 
 /* ---- unregister ---- */
@@ -126,8 +115,6 @@ static int unregister_run(struct cli *cli)
     return CLI_DONE;
 }
 
-static const struct cli_option SAY_OPTIONS[] = {CLI_SAY_OPTION, {NULL, 0, NULL, NULL}};
-
 const struct cli_command cli_cluster_unregister = {
     .noun = "cluster",
     .verb = "unregister",
@@ -137,6 +124,6 @@ const struct cli_command cli_cluster_unregister = {
              "  dlog cluster unregister 4\n",
     .words_min = 1,
     .words_max = 1,
-    .options = SAY_OPTIONS,
+    .options = cli_say_options,
     .run = unregister_run,
 };

@@ -40,7 +40,7 @@ static bool place_cut(const char *text, struct slice *topic_out, int32_t *index_
 
 static const struct cli_option ELECT_OPTIONS[] = {
     {"unclean", 0, NULL, "allow a replica that lacks acknowledged records: LOSES DATA"},
-    {"json", 'j', NULL, "an array of JSON objects"},
+    CLI_ROWS_OPTION,
     {NULL, 0, NULL, NULL},
 };
 
@@ -97,19 +97,17 @@ static int elect_print(const struct cli *cli, const struct wire_elect_leaders_re
     return printed == CLI_DONE ? code : printed;
 }
 
-static int elect_run(struct cli *cli)
+static int elect_ask(struct cli *cli, struct cli_link *link)
 {
     struct wire_elect_leaders_request in;
     struct wire_elect_leaders_response out;
-    struct cli_link *link = NULL;
     struct report report = {0};
-    enum err e = cli_link_open(cli, &link, &report);
-    int code;
+    enum err e = E_OK;
 
     wire_elect_leaders_request_init(&in);
     in.election_type = cli_args_has(cli->args, "unclean") ? UNCLEAN : PREFERRED;
     in.timeout_ms = TIMEOUT_MS;
-    if (e == E_OK && in.election_type == UNCLEAN && cli_args_word_count(cli->args) == 0) {
+    if (in.election_type == UNCLEAN && cli_args_word_count(cli->args) == 0) {
         report_set(&report, "--unclean needs to be told which: TOPIC:PARTITION...");
         e = E_INVAL;
     }
@@ -119,9 +117,7 @@ static int elect_run(struct cli *cli)
         e = CLI_LINK_CALL(link, elect_leaders, ELECT_LEADERS, &in, &out, &report);
     if (e == E_OK)
         e = cli_link_error(out.error_code, slice_of(NULL, 0), "elect leaders", &report);
-    code = e == E_OK ? elect_print(cli, &out) : cli_failed(cli, e, &report);
-    cli_link_close(link);
-    return code;
+    return e == E_OK ? elect_print(cli, &out) : cli_failed(cli, e, &report);
 }
 
 const struct cli_command cli_cluster_elect = {
@@ -135,7 +131,7 @@ const struct cli_command cli_cluster_elect = {
              "  dlog cluster elect\n"
              "  dlog cluster elect orders:0 orders:1\n",
     .options = ELECT_OPTIONS,
-    .run = elect_run,
+    .ask = elect_ask,
 };
 
 /* ---- reassign ---- */
@@ -238,28 +234,22 @@ static int reassign_print(const struct cli *cli,
     return code;
 }
 
-static int reassign_run(struct cli *cli)
+static int reassign_ask(struct cli *cli, struct cli_link *link)
 {
     struct wire_alter_partition_reassignments_request in;
     struct wire_alter_partition_reassignments_response out;
     int count = cli_args_word_count(cli->args);
     bool is_cancel = cli_args_has(cli->args, "cancel");
-    struct cli_link *link = NULL;
     struct report report = {0};
-    enum err e = cli_link_open(cli, &link, &report);
-    int code;
+    enum err e = E_OK;
 
     wire_alter_partition_reassignments_request_init(&in);
     in.timeout_ms = TIMEOUT_MS;
-    if (e == E_OK && count == 0) {
-        code = reassign_list(cli, link, &report);
-        cli_link_close(link);
-        return code;
-    }
-    if (e == E_OK) {
-        in.topics = arena_alloc_array(cli_link_arena(link), (size_t)count, sizeof(*in.topics));
-        e = in.topics == NULL ? E_NOMEM : E_OK;
-    }
+    if (count == 0)
+        return reassign_list(cli, link, &report);
+    in.topics = arena_alloc_array(cli_link_arena(link), (size_t)count, sizeof(*in.topics));
+    if (in.topics == NULL)
+        e = E_NOMEM;
     for (int i = 0; i < count && e == E_OK; i++) {
         wire_alter_partition_reassignments_request_reassignable_topic_init(&in.topics[i]);
         e = reassign_word(link, cli_args_word(cli->args, i), is_cancel, &in.topics[i], &report);
@@ -270,9 +260,7 @@ static int reassign_run(struct cli *cli)
                           &out, &report);
     if (e == E_OK)
         e = cli_link_error(out.error_code, out.error_message, "reassign", &report);
-    code = e == E_OK ? reassign_print(cli, &out) : cli_failed(cli, e, &report);
-    cli_link_close(link);
-    return code;
+    return e == E_OK ? reassign_print(cli, &out) : cli_failed(cli, e, &report);
 }
 
 const struct cli_command cli_cluster_reassign = {
@@ -287,5 +275,5 @@ const struct cli_command cli_cluster_reassign = {
         "  dlog cluster reassign orders:0=2,3,1 orders:1=3,1,2\n"
         "  dlog cluster reassign orders:0 --cancel\n",
     .options = REASSIGN_OPTIONS,
-    .run = reassign_run,
+    .ask = reassign_ask,
 };

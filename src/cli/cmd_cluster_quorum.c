@@ -23,36 +23,25 @@ static void replica_print(struct cli_rows *rows, const char *role, const struct 
     cli_rows_i64(rows, q->log->leader_epoch);
 }
 
-static int quorum_run(struct cli *cli)
+static int quorum_ask(struct cli *cli, struct cli_link *link)
 {
     static const struct cli_column COLUMNS[] = {{">ID", "id"},         {"ROLE", "role"},
                                                 {">END", "end"},       {">LAG", "lag"},
                                                 {">MS AGO", "ms_ago"}, {">EPOCH", "epoch"}};
     struct cli_quorum q;
-    struct cli_link *link = NULL;
     struct report report = {0};
     struct cli_rows rows;
-    enum err e = cli_link_open(cli, &link, &report);
+    enum err e = cli_quorum_ask(link, &q, &report);
 
-    if (e == E_OK)
-        e = cli_quorum_ask(link, &q, &report);
-    if (e != E_OK) {
-        cli_link_close(link);
+    if (e != E_OK)
         return cli_failed(cli, e, &report);
-    }
     cli_rows_init(&rows, cli, COLUMNS, sizeof(COLUMNS) / sizeof(COLUMNS[0]));
     for (int32_t i = 0; i < q.log->current_voters_count; i++)
         replica_print(&rows, "voter", &q, &q.log->current_voters[i]);
     for (int32_t i = 0; i < q.log->observers_count; i++)
         replica_print(&rows, "observer", &q, &q.log->observers[i]);
-    cli_link_close(link);
     return cli_rows_print(&rows);
 }
-
-static const struct cli_option JSON_OPTIONS[] = {
-    {"json", 'j', NULL, "an array of JSON objects"},
-    {NULL, 0, NULL, NULL},
-};
 
 const struct cli_command cli_cluster_quorum = {
     .noun = "cluster",
@@ -61,6 +50,6 @@ const struct cli_command cli_cluster_quorum = {
     .summary = "show the controller quorum: leader, voters and their lag",
     .notes = "Examples:\n"
              "  dlog cluster quorum\n",
-    .options = JSON_OPTIONS,
-    .run = quorum_run,
+    .options = cli_rows_options,
+    .ask = quorum_ask,
 };

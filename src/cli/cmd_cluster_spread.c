@@ -4,7 +4,7 @@
 
 #include "cli/cli.h"
 #include "cli/cli_cluster.h"
-#include "cli/cli_nearest.h"
+#include "cli/cli_names.h"
 #include "cli/cli_rows.h"
 #include "cli/cli_say.h"
 #include "cli/cli_spread.h"

@@ -298,20 +298,13 @@ static void visit_check(struct status *s, const struct visit *v)
 
 static bool is_away(const struct status *s, const struct wire_describe_quorum_response_node *node)
 {
-    struct cli_link *link = NULL;
-    struct report unused = {0};
-
     for (int32_t i = 0; i < s->cluster.brokers_count; i++) {
         if (s->visits[i].broker->broker_id == node->node_id)
             return s->visits[i].link == NULL;
     }
-    if (node->listeners_count > 0 && /* a controller alone */
-        cli_link_open_soon(s->cli, node->listeners[0].host, node->listeners[0].port, &link,
-                           &unused) == E_OK) {
-        cli_link_close(link);
-        return false;
-    }
-    return true;
+    /* A controller alone: its listener is for nodes, and may want their certificates. */
+    return node->listeners_count == 0 ||
+           !cli_link_reaches(node->listeners[0].host, node->listeners[0].port);
 }
 
 /* Nobody leads: which of the voters are away? */

@@ -51,7 +51,7 @@ struct verify_part {
 
 static const struct cli_option OPTIONS[] = {
     {"topic", 't', "NAME", "only this one"},
-    {"json", 'j', NULL, "an array of JSON objects"},
+    CLI_ROWS_OPTION,
     {NULL, 0, NULL, NULL},
 };
 

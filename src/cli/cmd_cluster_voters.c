@@ -74,35 +74,28 @@ static enum err drop(const struct cli *cli, struct cli_link *link, struct report
     return e == E_OK ? cli_quorum_remove(link, &voter, report) : e;
 }
 
-static int change_run(struct cli *cli, const char *done,
-                      enum err (*change)(const struct cli *cli, struct cli_link *link,
-                                         struct report *report))
+static int change_end(struct cli *cli, enum err e, const char *done, struct report *report)
 {
-    struct cli_link *link = NULL;
-    struct report report = {0};
-    enum err e = cli_link_open(cli, &link, &report);
-
-    if (e == E_OK)
-        e = change(cli, link, &report);
-    cli_link_close(link);
     if (e != E_OK)
-        return cli_failed(cli, e, &report);
+        return cli_failed(cli, e, report);
     cli_say(cli, CLI_FIELDS({"node", cli_args_word(cli->args, 0)}, {"done", done}), "node %s %s",
             cli_args_word(cli->args, 0), done);
     return CLI_DONE;
 }
 
-static int add_run(struct cli *cli)
+static int add_ask(struct cli *cli, struct cli_link *link)
 {
-    return change_run(cli, "is a voter", add);
+    struct report report = {0};
+
+    return change_end(cli, add(cli, link, &report), "is a voter", &report);
 }
 
-static int remove_run(struct cli *cli)
+static int remove_ask(struct cli *cli, struct cli_link *link)
 {
-    return change_run(cli, "is no voter any more", drop);
-}
+    struct report report = {0};
 
-static const struct cli_option OPTIONS[] = {CLI_SAY_OPTION, {NULL, 0, NULL, NULL}};
+    return change_end(cli, drop(cli, link, &report), "is no voter any more", &report);
+}
 
 const struct cli_command cli_cluster_add_voter = {
     .noun = "cluster",
@@ -114,8 +107,8 @@ const struct cli_command cli_cluster_add_voter = {
              "  dlog cluster add-voter 4 10.0.0.4:9093\n",
     .words_min = 2,
     .words_max = 2,
-    .options = OPTIONS,
-    .run = add_run,
+    .options = cli_say_options,
+    .ask = add_ask,
 };
 
 const struct cli_command cli_cluster_remove_voter = {
@@ -128,6 +121,6 @@ const struct cli_command cli_cluster_remove_voter = {
              "  dlog cluster remove-voter 4\n",
     .words_min = 1,
     .words_max = 1,
-    .options = OPTIONS,
-    .run = remove_run,
+    .options = cli_say_options,
+    .ask = remove_ask,
 };

@@ -5,16 +5,20 @@
 #include "cli/cli.h"
 #include "cli/cli_link.h"
 #include "cli/cli_names.h"
+#include "cli/cli_profile.h"
 #include "cli/cli_show.h"
 #include "cli/cmd.h"
+#include "config/config.h"
 
 /*
  * dlog completion: scripts that let a shell complete dlog, made from the table of commands. They
- * ask `dlog completion topics` and `groups` for names, which come as lines and are never part of a
+ * ask `dlog completion topics` and its like for names, which come as lines and are never part of a
  * script.
  */
 
 static const struct cli_option NO_OPTIONS[] = {{NULL, 0, NULL, NULL}};
+
+static const char KINDS[] = "topics,groups,users,profiles";
 
 /* What is said to a shell, without what it would take for more than text. */
 static void plain(FILE *out, const char *text)
@@ -23,13 +27,17 @@ static void plain(FILE *out, const char *text)
         fputc(strchr("'`$\\\"[]:", *text) != NULL ? ' ' : *text, out);
 }
 
-/* The kind of names that a command takes: "topics", "groups"; NULL: files, or none to complete. */
+/* The kind of names that a command takes: one of KINDS; NULL: files, or none to complete. */
 static const char *argument_names(const struct cli_command *c)
 {
     if (strstr(c->arguments, "TOPIC") != NULL)
         return "topics";
     if (strstr(c->arguments, "GROUP") != NULL)
         return "groups";
+    if (strstr(c->arguments, "USER") != NULL)
+        return "users";
+    if (strstr(c->arguments, "PROFILE") != NULL)
+        return "profiles";
     if (c->noun != NULL && strcmp(c->noun, "topic") == 0 && strcmp(c->verb, "create") != 0 &&
         strncmp(c->arguments, "NAME", 4) == 0)
         return "topics";
@@ -68,9 +76,9 @@ static const char BASH_NAMES[] =
     "_dlog_names() {\n"
     "    local i name at=()\n"
     "    for ((i = 1; i < COMP_CWORD - 1; i++)); do\n"
-    "        [[ ${COMP_WORDS[i]} == -b || ${COMP_WORDS[i]} == --broker ]] || continue\n"
-    "        at=(--broker \"${COMP_WORDS[i + 1]}\")\n"
-    "        [ \"${COMP_WORDS[i + 2]}\" != : ] || at[1]+=:${COMP_WORDS[i + 3]}\n"
+    "        [[ ${COMP_WORDS[i]} =~ ^(-b|--broker|-P|--profile)$ ]] || continue\n"
+    "        at+=(\"${COMP_WORDS[i]}\" \"${COMP_WORDS[i + 1]}\")\n"
+    "        [ \"${COMP_WORDS[i + 2]}\" != : ] || at[-1]+=:${COMP_WORDS[i + 3]}\n"
     "    done\n"
     "    while IFS= read -r name; do\n"
     "        [[ $name != \"$cur\"* ]] || COMPREPLY+=(\"$name\")\n"
@@ -84,6 +92,7 @@ static void bash_arguments(FILE *out)
                  "    case ${COMP_WORDS[COMP_CWORD - 1]} in\n"
                  "        --topic) _dlog_names topics; return ;;\n"
                  "        --group) _dlog_names groups; return ;;\n"
+                 "        --profile|-P) _dlog_names profiles; return ;;\n"
                  "    esac\n"
                  "    if [[ $cur != -* ]]; then\n        case $two in\n");
     for (size_t i = 0; cli_command_at(i) != NULL; i++) {
@@ -156,9 +165,10 @@ static void zsh_options(FILE *out, const struct cli_option *options)
         fprintf(out, " '--%s%s[", options->name, options->argument != NULL ? "=" : "");
         plain(out, options->help);
         fprintf(out, "]%s%s'", options->argument != NULL ? ":value:" : "",
-                strcmp(options->name, "topic") == 0   ? "_dlog_topics"
-                : strcmp(options->name, "group") == 0 ? "_dlog_groups"
-                                                      : "");
+                strcmp(options->name, "topic") == 0     ? "_dlog_topics"
+                : strcmp(options->name, "group") == 0   ? "_dlog_groups"
+                : strcmp(options->name, "profile") == 0 ? "_dlog_profiles"
+                                                        : "");
     }
 }
 
@@ -183,11 +193,15 @@ static void zsh_print(FILE *out)
                  "    local -a names at\n"
                  "    local i=${words[(i)(-b|--broker)]}\n"
                  "    (( i < CURRENT )) && at=(--broker ${(Q)words[i+1]})\n"
+                 "    i=${words[(i)(-P|--profile)]}\n"
+                 "    (( i + 1 < CURRENT )) && at+=(--profile ${(Q)words[i+1]})\n"
                  "    names=(${(f)\"$(dlog completion $1 $at 2>/dev/null)\"})\n"
                  "    compadd -a names\n"
                  "}\n"
                  "_dlog_topics() { _dlog_names topics }\n"
                  "_dlog_groups() { _dlog_names groups }\n"
+                 "_dlog_users() { _dlog_names users }\n"
+                 "_dlog_profiles() { _dlog_names profiles }\n"
                  "_dlog() {\n    local -a choices\n"
                  "    if (( CURRENT == 2 )); then\n        choices=(");
     zsh_words(out, NULL);
@@ -297,20 +311,30 @@ static void on_alarm(int signal)
 }
 
 /* Somebody waits at a prompt: soon, or not at all. */
-static int names_run(struct cli *cli, bool is_topics)
+static int names_run(struct cli *cli, const char *kind)
 {
     struct printing printing = {.names.take = name_take, .out = cli->out};
     struct report report = {0};
     struct cli_link *link;
+    const char *name;
     enum err e;
 
+    if (strcmp(kind, "profiles") == 0) {
+        for (size_t at = 0; (name = cli_profiles_next(cli->profiles, &at)) != NULL;)
+            name_take(&printing.names, slice_of_text(name));
+        return CLI_DONE;
+    }
     signal(SIGALRM, on_alarm);
     alarm(NAMES_S_MAX);
     e = cli_link_open(cli, &link, &report);
     if (e != E_OK)
         return cli_failed(cli, e, &report);
-    e = is_topics ? cli_names_topics(link, &printing.names, &report)
-                  : cli_names_groups(cli, link, &printing.names, &report);
+    if (strcmp(kind, "topics") == 0)
+        e = cli_names_topics(link, &printing.names, &report);
+    else if (strcmp(kind, "users") == 0)
+        e = cli_names_users(link, &printing.names, &report);
+    else
+        e = cli_names_groups(cli, link, &printing.names, &report);
     cli_link_close(link);
     alarm(0);
     return e == E_OK ? CLI_DONE : cli_failed(cli, e, &report);
@@ -321,8 +345,8 @@ static int run(struct cli *cli)
     const char *shell = cli_args_word(cli->args, 0);
     struct report report = {0};
 
-    if (strcmp(shell, "topics") == 0 || strcmp(shell, "groups") == 0)
-        return names_run(cli, shell[0] == 't');
+    if (config_list_has(KINDS, slice_of_text(shell)))
+        return names_run(cli, shell);
     if (strcmp(shell, "bash") == 0) {
         bash_print(cli->out);
     } else if (strcmp(shell, "zsh") == 0) {
@@ -342,11 +366,12 @@ const struct cli_command cli_completion = {
     .words_min = 1,
     .words_max = 1,
     .summary = "print a script that lets a shell complete dlog",
-    .notes = "The scripts ask `dlog completion topics` and `dlog completion groups` for names.\n\n"
-             "Examples:\n"
-             "  source <(dlog completion bash)\n"
-             "  dlog completion zsh > ~/.zfunc/_dlog      # with ~/.zfunc in $fpath\n"
-             "  dlog completion fish | source\n",
+    .notes =
+        "The scripts ask `dlog completion topics`, `groups`, `users` and `profiles` for names.\n\n"
+        "Examples:\n"
+        "  source <(dlog completion bash)\n"
+        "  dlog completion zsh > ~/.zfunc/_dlog      # with ~/.zfunc in $fpath\n"
+        "  dlog completion fish | source\n",
     .options = NO_OPTIONS,
     .run = run,
 };

@@ -3,7 +3,7 @@
 
 #include "cli/cli.h"
 #include "cli/cli_cluster.h"
-#include "cli/cli_nearest.h"
+#include "cli/cli_names.h"
 #include "cli/cli_rows.h"
 #include "cli/cli_say.h"
 #include "cli/cli_setting.h"
@@ -78,7 +78,7 @@ static enum err refused(const struct resource *resource, int16_t code, struct sl
 static const struct cli_option DESCRIBE_OPTIONS[] = {
     {"all", 'a', NULL, "include settings at their default"},
     {"doc", 'd', NULL, "explain each setting"},
-    {"json", 'j', NULL, "an array of JSON objects"},
+    CLI_ROWS_OPTION,
     {NULL, 0, NULL, NULL},
 };
 

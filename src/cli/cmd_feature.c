@@ -43,27 +43,17 @@ static int16_t level_of(const struct wire_api_versions_response *v, struct slice
 
 /* ---- list ---- */
 
-static const struct cli_option LIST_OPTIONS[] = {
-    {"json", 'j', NULL, "an array of JSON objects"},
-    {NULL, 0, NULL, NULL},
-};
-
-static int list_run(struct cli *cli)
+static int list_ask(struct cli *cli, struct cli_link *link)
 {
     static const struct cli_column COLUMNS[] = {
         {"FEATURE", "feature"}, {">LEVEL", "level"}, {">LEAST", "least"}, {">MOST", "most"}};
     struct wire_api_versions_response v;
-    struct cli_link *link = NULL;
     struct report report = {0};
     struct cli_rows rows;
-    enum err e = cli_link_open(cli, &link, &report);
+    enum err e = features_ask(link, &v, &report);
 
-    if (e == E_OK)
-        e = features_ask(link, &v, &report);
-    if (e != E_OK) {
-        cli_link_close(link);
+    if (e != E_OK)
         return cli_failed(cli, e, &report);
-    }
     cli_rows_init(&rows, cli, COLUMNS, 4);
     for (int32_t i = 0; i < v.supported_features_count; i++) {
         cli_rows_slice(&rows, v.supported_features[i].name);
@@ -71,7 +61,6 @@ static int list_run(struct cli *cli)
         cli_rows_i64(&rows, v.supported_features[i].min_version);
         cli_rows_i64(&rows, v.supported_features[i].max_version);
     }
-    cli_link_close(link);
     return cli_rows_print(&rows);
 }
 
@@ -82,8 +71,8 @@ const struct cli_command cli_feature_list = {
     .summary = "list the features of the cluster and the levels in use",
     .notes = "Examples:\n"
              "  dlog feature list\n",
-    .options = LIST_OPTIONS,
-    .run = list_run,
+    .options = cli_rows_options,
+    .ask = list_ask,
 };
 
 /* ---- upgrade, downgrade ---- */

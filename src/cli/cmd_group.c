@@ -4,7 +4,7 @@
 #include "cli/cli.h"
 #include "cli/cli_cluster.h"
 #include "cli/cli_each.h"
-#include "cli/cli_nearest.h"
+#include "cli/cli_names.h"
 #include "cli/cli_rows.h"
 #include "cli/cli_say.h"
 #include "cli/cmd.h"
@@ -17,11 +17,6 @@
  */
 
 /* ---- list ---- */
-
-static const struct cli_option LIST_OPTIONS[] = {
-    {"json", 'j', NULL, "an array of JSON objects"},
-    {NULL, 0, NULL, NULL},
-};
 
 static int by_id(const void *a, const void *b)
 {
@@ -95,16 +90,11 @@ const struct cli_command cli_group_list = {
     .summary = "list consumer groups",
     .notes = "Examples:\n"
              "  dlog group list\n",
-    .options = LIST_OPTIONS,
+    .options = cli_rows_options,
     .run = list_run,
 };
 
 /* ---- delete ---- */
-
-static const struct cli_option DELETE_OPTIONS[] = {
-    CLI_SAY_OPTION,
-    {NULL, 0, NULL, NULL},
-};
 
 static enum err delete_one(struct cli *cli, struct cli_link *link, const char *name,
                            struct report *report)
@@ -153,6 +143,6 @@ const struct cli_command cli_group_delete = {
     .summary = "delete groups without members, with their offsets",
     .notes = "Examples:\n"
              "  dlog group delete billing\n",
-    .options = DELETE_OPTIONS,
+    .options = cli_say_options,
     .run = delete_run,
 };

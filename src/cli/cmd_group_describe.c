@@ -2,7 +2,7 @@
 
 #include "cli/cli.h"
 #include "cli/cli_group.h"
-#include "cli/cli_nearest.h"
+#include "cli/cli_names.h"
 #include "cli/cli_rows.h"
 #include "cli/cli_show.h"
 #include "cli/cli_watch.h"

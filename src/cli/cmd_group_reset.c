@@ -5,7 +5,7 @@
 #include "cli/cli.h"
 #include "cli/cli_cluster.h"
 #include "cli/cli_group.h"
-#include "cli/cli_nearest.h"
+#include "cli/cli_names.h"
 #include "cli/cli_place.h"
 #include "cli/cli_rows.h"
 #include "cli/cli_show.h"
@@ -22,7 +22,7 @@ static const struct cli_option OPTIONS[] = {
     {"topic", 't', "TOPIC[:P,P...]", "topic, partitions (default: all with an offset); may repeat"},
     {"to", 0, "PLACE", "start, end, an offset, +N, -N or a time"},
     {"execute", 'x', NULL, "apply the change; without this it is only shown"},
-    {"json", 'j', NULL, "an array of JSON objects"},
+    CLI_ROWS_OPTION,
     {NULL, 0, NULL, NULL},
 };
 
@@ -137,7 +137,7 @@ static enum err targets_find(struct reset *r, struct report *report)
         part->end = o[3 * i + 2].offset;
         if (part->end < 0) {
             report_set(report, "%.*s/%d: %s", (int)part->topic.size, (const char *)part->topic.at,
-                       (int)part->partition, wire_error_text(o[3 * i].error));
+                       (int)part->partition, cli_link_error_text(o[3 * i].error));
             return E_IO;
         }
         if (r->to.kind == CLI_PLACE_START)

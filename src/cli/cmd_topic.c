@@ -6,7 +6,7 @@
 #include "cli/cli.h"
 #include "cli/cli_client.h"
 #include "cli/cli_json.h"
-#include "cli/cli_nearest.h"
+#include "cli/cli_names.h"
 #include "cli/cli_say.h"
 #include "cli/cli_setting.h"
 #include "cli/cli_table.h"
@@ -53,11 +53,6 @@ static enum err admin_connect(const struct cli *cli, struct cli_client **client_
     if (e == E_OK)
         rd_kafka_metadata_destroy(metadata);
     return e;
-}
-
-static int failed(const struct cli *cli, enum err e, const struct report *report)
-{
-    return e == E_INVAL ? cli_usage_error(cli, report) : cli_fail(cli, report);
 }
 
 static enum err print_buf(const struct cli *cli, const struct buf *text, struct report *report)
@@ -115,7 +110,7 @@ static int results_print(const struct cli *cli, const rd_kafka_topic_result_t **
         } else {
             /* the broker's own words know more, except where they lack advice */
             if (said == NULL || error == RD_KAFKA_RESP_ERR_TOPIC_ALREADY_EXISTS ||
-                error == RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART)
+                error == RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART || cli_refusal_text(error) != NULL)
                 said = cli_client_error_text(error);
             report_set(&report, "cannot %s topic %s: %s", verb, name, said);
             if (error == RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART)
@@ -228,7 +223,7 @@ static int create_run(struct cli *cli)
     rd_kafka_NewTopic_destroy_array(topics.at, topics.count);
     vec_release(&topics);
     cli_client_close(client);
-    return e == E_OK ? code : failed(cli, e, &report);
+    return e == E_OK ? code : cli_failed(cli, e, &report);
 }
 
 const struct cli_command cli_topic_create = {
@@ -346,7 +341,7 @@ static int list_run(struct cli *cli)
 
     e = admin_open(cli, (struct cli_metadata_query){.all = true}, &client, &metadata, &report);
     if (e != E_OK)
-        return failed(cli, e, &report);
+        return cli_failed(cli, e, &report);
     e = list_print(cli, metadata, &report);
     rd_kafka_metadata_destroy(metadata);
     cli_client_close(client);
@@ -365,11 +360,6 @@ const struct cli_command cli_topic_list = {
 };
 
 /* delete */
-
-static const struct cli_option DELETE_OPTIONS[] = {
-    CLI_SAY_OPTION,
-    {NULL, 0, NULL, NULL},
-};
 
 static enum err delete_send(const struct cli *cli, struct cli_client *client, struct vec *topics,
                             int *code_out, struct report *report)
@@ -415,7 +405,7 @@ static int delete_run(struct cli *cli)
     rd_kafka_DeleteTopic_destroy_array(topics.at, topics.count);
     vec_release(&topics);
     cli_client_close(client);
-    return e == E_OK ? code : failed(cli, e, &report);
+    return e == E_OK ? code : cli_failed(cli, e, &report);
 }
 
 const struct cli_command cli_topic_delete = {
@@ -427,6 +417,6 @@ const struct cli_command cli_topic_delete = {
     .summary = "delete topics and all their records, without asking",
     .notes = "Examples:\n"
              "  dlog topic delete orders\n",
-    .options = DELETE_OPTIONS,
+    .options = cli_say_options,
     .run = delete_run,
 };

@@ -31,7 +31,7 @@ enum {
 static const struct cli_option LIST_OPTIONS[] = {
     {"state", 's', "STATE", "only in this state, as Ongoing; may repeat"},
     {"longer-than", 0, "SECONDS", "only transactions that began longer ago"},
-    {"json", 'j', NULL, "an array of JSON objects"},
+    CLI_ROWS_OPTION,
     {NULL, 0, NULL, NULL},
 };
 
@@ -205,12 +205,7 @@ static enum err describe_one(const struct cli *cli, struct cli_link *link, const
     return e;
 }
 
-static const struct cli_option DESCRIBE_OPTIONS[] = {
-    {"json", 'j', NULL, "an array of JSON objects"},
-    {NULL, 0, NULL, NULL},
-};
-
-static int describe_run(struct cli *cli)
+static int describe_ask(struct cli *cli, struct cli_link *link)
 {
     static const struct cli_column COLUMNS[] = {{"TRANSACTIONAL ID", "transactional_id"},
                                                 {"STATE", "state"},
@@ -220,15 +215,13 @@ static int describe_run(struct cli *cli)
                                                 {">TIMEOUT MS", "timeout_ms"},
                                                 {"COORDINATOR", "coordinator"},
                                                 {"PARTITIONS", "partitions"}};
-    struct cli_link *link = NULL;
     struct report report = {0};
     struct cli_rows rows;
-    enum err e = cli_link_open(cli, &link, &report);
+    enum err e = E_OK;
 
     cli_rows_init(&rows, cli, COLUMNS, 8);
     for (int i = 0; e == E_OK && i < cli_args_word_count(cli->args); i++)
         e = describe_one(cli, link, cli_args_word(cli->args, i), &rows, &report);
-    cli_link_close(link);
     if (e == E_OK)
         return cli_rows_print(&rows);
     cli_rows_release(&rows);
@@ -244,8 +237,8 @@ const struct cli_command cli_txn_describe = {
     .summary = "show the producer and the transaction of transactional ids",
     .notes = "Examples:\n"
              "  dlog txn describe payments-1\n",
-    .options = DESCRIBE_OPTIONS,
-    .run = describe_run,
+    .options = cli_rows_options,
+    .ask = describe_ask,
 };
 
 /* ---- abort ---- */
@@ -295,11 +288,6 @@ static enum err abort_one(struct cli *cli, struct cli_link *link, const char *id
     return e;
 }
 
-static const struct cli_option ABORT_OPTIONS[] = {
-    CLI_SAY_OPTION,
-    {NULL, 0, NULL, NULL},
-};
-
 static int abort_run(struct cli *cli)
 {
     return cli_each_word(cli, abort_one);
@@ -314,6 +302,6 @@ const struct cli_command cli_txn_abort = {
     .summary = "abort open transactions; their producers are fenced",
     .notes = "Examples:\n"
              "  dlog txn abort payments-1\n",
-    .options = ABORT_OPTIONS,
+    .options = cli_say_options,
     .run = abort_run,
 };

@@ -388,6 +388,13 @@ static bool split(struct slice text, struct slice *name_out, struct slice *value
     return true;
 }
 
+/* Variables of the tests, and of dlog. */
+static bool is_of_others(struct slice entry)
+{
+    return has_prefix(entry, "DLOG_TEST_") || has_prefix(entry, "DLOG_BROKER=") ||
+           has_prefix(entry, "DLOG_PROFILE=") || has_prefix(entry, "DLOG_PASSWORD=");
+}
+
 enum err config_set_env(struct config *c, struct slice entry, struct report *report)
 {
     uint8_t bytes[NAME_SIZE_MAX];
@@ -396,8 +403,7 @@ enum err config_set_env(struct config *c, struct slice entry, struct report *rep
     struct slice value;
     enum err e;
 
-    if (!has_prefix(entry, "DLOG_") || has_prefix(entry, "DLOG_TEST_") ||
-        has_prefix(entry, "DLOG_BROKER=") || !split(entry, &name, &value))
+    if (!has_prefix(entry, "DLOG_") || is_of_others(entry) || !split(entry, &name, &value))
         return E_OK;
     config_show(name, shown);
     name = slice_of(name.at + 5, name.size - 5);

@@ -115,8 +115,8 @@ NODISCARD enum err config_parse_properties(struct config *c, struct slice text,
 
 /*
  * One entry of the environment: DLOG_LOG_RETENTION_MS=1000 is log.retention.ms. Others than
- * DLOG_ are skipped, DLOG_BROKER is the command line client's, and DLOG_TEST_ is left to the tests.
- * Errors as config_set.
+ * DLOG_ are skipped, DLOG_BROKER, DLOG_PROFILE and DLOG_PASSWORD are the command line client's, and
+ * DLOG_TEST_ is left to the tests. Errors as config_set.
  */
 NODISCARD enum err config_set_env(struct config *c, struct slice entry, struct report *report);
 

@@ -85,7 +85,7 @@ if is_variable('sim_broker_version')   # a simulation, as those of tests/sim
                                 include_directories: sim_include, dependencies: fuzz_broker_deps),
              wire_messages]}
 endif
-foreach name : ['backup', 'line', 'text', 'time']
+foreach name : ['backup', 'line', 'pairs', 'text', 'time']
   if 'cli' in module_deps
     fuzz_targets += {'name': name, 'deps': [module_deps['cli']]}
   endif

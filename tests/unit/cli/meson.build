@@ -5,6 +5,7 @@ test_sources = files(
   'test_line_record.c',
   'test_lines.c',
   'test_mock.c',
+  'test_profile.c',
   'test_progress.c',
   'test_record.c',
   'test_show.c',

@@ -64,6 +64,17 @@ static void usage_errors(void **state)
         {"group reset-offsets g", "--to PLACE is missing"},
         {"group reset-offsets g --to x", "--to x"},
         {"cluster status -b :x", "must be HOST:PORT"},
+        {"acl add ann", "say which rights"},
+        {"acl add ann --producer", "say on what"},
+        {"acl add ann --producer --group g", "--group does not belong to this role"},
+        {"acl add ann --admin --topic t", "--admin is about everything"},
+        {"acl add ann -o eat --topic t", "--operation eat: must be one of all, read"},
+        {"acl add ann -o read --cluster", "--cluster has only the operations all, create"},
+        {"acl add ann -o read --topic shop*", "--prefix"},
+        {"acl add ann -o read --topic * --prefix", "'*' alone means all"},
+        {"acl add ann -o read --topic t --host a.example.com", "names are not looked up"},
+        {"acl add User: -o read --topic t", "empty"},
+        {"acl remove ann --all --topic t", "takes no other options"},
         {"probe --count -1", "--count -1"},
         {"bench produce t --size 1", "--size 1"},
         {"bench latency t --rate 0", "must be at least 1"},
@@ -135,7 +146,7 @@ static void tables_are_sound(void **state)
     const struct cli_command *command;
 
     for (size_t i = 0; (command = cli_command_at(i)) != NULL; i++) {
-        char seen[64] = "bXvh"; /* the global ones */
+        char seen[64] = "bPXvh"; /* the global ones */
         const struct cli_option *option;
 
         for (option = command->options; option->name != NULL; option++) {
@@ -145,7 +156,7 @@ static void tables_are_sound(void **state)
             assert_true(strlen(option->help) <= 66);
         }
         assert_true(strlen(command->summary) <= 66);
-        assert_non_null(command->run);
+        assert_true((command->run == NULL) != (command->ask == NULL));
         assert_non_null(strstr(command->notes, "Examples:\n  "));
     }
 }

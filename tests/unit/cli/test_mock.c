@@ -120,8 +120,10 @@ static void a_failed_record_is_counted_and_explained(void **state)
     rd_kafka_mock_push_request_errors(mock->cluster, API_PRODUCE, 1,
                                       RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED);
     expect(mock, "produce t -p 0 --idempotent false", CLI_FAILED,
-           "5 of 5 records were not delivered to t: 5 Topic authorization failed "
-           "(the first is line 1)");
+           "5 of 5 records were not delivered to t: 5 not authorized: this user lacks a right on "
+           "the topic; `dlog acl list USER` shows the rights, and an administrator adds one with "
+           "`dlog acl add USER --producer|--consumer|--operation NAME --topic TOPIC` (the first is "
+           "line 1)");
 }
 
 static void a_retriable_error_is_retried(void **state)

@@ -314,6 +314,8 @@ static void the_environment_and_the_command_line(void **state)
     assert_int_equal(config_i64(c, CONFIG_LOG_RETENTION_MS), 1000);
     assert_int_equal(config_set_env(c, text("DLOG_TEST_ANYTHING=1"), &r), E_OK);
     assert_int_equal(config_set_env(c, text("DLOG_BROKER=localhost:9092"), &r), E_OK);
+    assert_int_equal(config_set_env(c, text("DLOG_PROFILE=shop"), &r), E_OK);
+    assert_int_equal(config_set_env(c, text("DLOG_PASSWORD=x"), &r), E_OK);
     assert_int_equal(config_set_env(c, text("PATH=/bin"), &r), E_OK);
     assert_int_equal(config_set_env(c, text("DLOG_SHARD=2"), &r), E_INVAL);
     assert_string_equal(r.text, "unknown setting 'shard', did you mean 'shards'? "
