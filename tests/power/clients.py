@@ -13,7 +13,9 @@ from lib import load
 REST_S = 300            # until everything that was sent has an answer, on a machine that has much to do
 READ_S = 90
 REQUEST_S = 50
-WAITING_MAX = 400       # records without an answer
+IN_FLIGHT_MAX = 5       # records of a partition without an answer, up to which librdkafka sends further requests
+BURST_MAX = 35          # records at once: they fit into one batch
+COORDINATOR_MOVES = (ck.KafkaError.NOT_COORDINATOR, ck.KafkaError.COORDINATOR_NOT_AVAILABLE)
 SMALL = {"segment.bytes": "16384", "min.cleanable.dirty.ratio": "0.01"}
 
 class Client:
@@ -57,6 +59,13 @@ class Client:
     def count(self) -> int:
         return 0
 
+    def next_count(self, waiting: int) -> int:
+        """How many records to write to a partition where WAITING have no answer: a burst, or single ones that travel
+        behind each other. Never more than librdkafka can send at once, because it spins while it holds some back."""
+        if waiting == 0 and self.rng.random() < 0.5:
+            return self.rng.randint(1, BURST_MAX)
+        return 1 if waiting < IN_FLIGHT_MAX else 0
+
     def producer(self, **settings: object) -> ck.Producer:
         return ck.Producer({**self.settings, "acks": "all", "enable.idempotence": True, "linger.ms": 1,
                             "message.timeout.ms": REST_S * 1000, **settings})
@@ -65,15 +74,27 @@ class Client:
         return ck.Consumer({**self.settings, "group.id": group, "enable.auto.commit": False,
                             "enable.partition.eof": True, **settings})
 
+    @staticmethod
+    def committed(member: ck.Consumer, asked: list[ck.TopicPartition]) -> list[ck.TopicPartition]:
+        """librdkafka does not ask again by itself when the group's coordinator has just moved."""
+        until = time.monotonic() + READ_S
+        while True:
+            try:
+                return member.committed(asked, READ_S)
+            except ck.KafkaException as error:
+                if error.args[0].code() not in COORDINATOR_MOVES or time.monotonic() > until:
+                    raise
+            time.sleep(0.1)
+
     def read(self, topic: str, partitions: int) -> Iterator[ck.Message]:
         """All that is committed, from the start to the end."""
-        consumer, ended = self.consumer("reader", **{"isolation.level": "read_committed"}), set()
+        consumer, ended = self.consumer("reader", **{"isolation.level": "read_committed", "fetch.wait.max.ms": 50}), set()
         consumer.assign([ck.TopicPartition(topic, partition, 0) for partition in range(partitions)])
         until = time.monotonic() + READ_S
         while len(ended) < partitions:
             if time.monotonic() > until:
                 raise AssertionError(f"{topic}: a reader does not reach the end of {partitions} partitions in {READ_S} s")
-            for message in consumer.consume(5000, 0.3):
+            for message in consumer.consume(5000, 0.05):
                 if message.error() is None:
                     yield message
                 elif message.error().code() == ck.KafkaError._PARTITION_EOF:
@@ -90,9 +111,9 @@ class Records(Client):
         self.writer = load.Writer(self.bootstrap, "records", 4, self.PADDING, REST_S)
 
     def step(self) -> None:
-        if sum(self.writer.written) - sum(self.writer.acknowledged) < WAITING_MAX:
+        for _ in range(self.next_count(self.writer.written[0] - min(self.writer.acknowledged))):
             self.writer.write_one_each()
-        self.writer.producer.poll(0.004)
+        self.writer.producer.poll(0.01)
 
     def rest(self) -> None:
         self.writer.finish()
@@ -123,11 +144,11 @@ class Compacted(Client):
         self.acknowledged += 1
 
     def step(self) -> None:
-        if len(self.writer) < WAITING_MAX:
+        for _ in range(self.next_count(self.written - self.acknowledged)):
             self.writer.produce("compacted", b"%d " % self.written + b"." * 300, on_delivery=self.on_delivery,
                                 key=b"key %d" % self.rng.randrange(self.KEYS))
             self.written += 1
-        self.writer.poll(0.004)
+        self.writer.poll(0.01)
 
     def rest(self) -> None:
         self.writer.flush(REST_S)
@@ -167,7 +188,7 @@ class Offsets(Client):
 
     def check(self) -> None:
         asked = [ck.TopicPartition("records", partition) for partition in range(self.PARTITIONS)]
-        for found in self.member.committed(asked, READ_S):
+        for found in self.committed(self.member, asked):
             if not self.acknowledged <= max(found.offset, 0) <= self.sent:
                 raise AssertionError(f"group commits, partition {found.partition}: {self.acknowledged} was acknowledged, "
                                      f"{self.sent} sent, {found.offset} is there")

@@ -4,6 +4,7 @@
     cuts.py PROGRAM --volatile SO [--cuts N] [--on KIND,KIND...] [--seed S]      as `make power-cuts` runs it
 
 KIND is the file system of one broker (ext4, nojournal, xfs, btrfs), or cluster: three brokers that are cut at once.
+nojournal is ext4 without a journal, where fdatasync of the machine's kernel loses data (docs/reliability.md).
 A disk goes through CUTS_PER_DISK cuts, some of them while it recovers from the last; then comes the next disk, with the
 next kind and the next seed. A seed decides what is cut when and what gets lost; the clients' timing is their own.
 """
@@ -36,7 +37,7 @@ def arguments() -> argparse.Namespace:
     parser.add_argument("program")
     parser.add_argument("--volatile", required=True, help="volatile.so, built from volatile.c")
     parser.add_argument("--cuts", type=int, default=100)
-    parser.add_argument("--on", default=",".join(KINDS), help="default: %(default)s")
+    parser.add_argument("--on", default=",".join(kind for kind in KINDS if kind != "nojournal"), help="default: %(default)s")
     parser.add_argument("--seed", type=int, default=int(time.time()))
     parser.add_argument("--keep", default="build/power", help="folder for the disks of a failure, default: %(default)s")
     args = parser.parse_args()
@@ -59,6 +60,7 @@ class Campaign:
     def __init__(self, args: argparse.Namespace):
         self.args = args
         self.cuts = self.records = 0
+        self.last_cuts = ""     # what the disk lost in them
 
     def disk(self, kind: str, seed: int, cuts: int) -> str | None:
         """CUTS cuts of a new disk. Returns what is wrong after the last."""
@@ -82,7 +84,7 @@ class Campaign:
             return str(error) or repr(error)
         finally:
             broker.close()
-            wires.run("umount", path)
+            wires.run("umount", "--lazy", path)      # helpers of a machine that was killed may still be dying
             os.rmdir(path)
         return None
 
@@ -103,6 +105,7 @@ class Campaign:
             time.sleep(rng.uniform(0, 3.5))
             while True:
                 lost.append(broker.cut(rng))
+                self.last_cuts = "; ".join(lost)
                 began = time.monotonic()
                 broker.start()
                 if len(lost) == cuts_max or rng.random() > 0.35:
@@ -115,7 +118,7 @@ class Campaign:
         for client in clients:
             client.check()
         self.cuts += len(lost)
-        print(f"{name}: cut {self.cuts} ({'; '.join(lost)}), ready after {ready_s:.1f} s, "
+        print(f"{name}: cut {self.cuts} ({self.last_cuts}), ready after {ready_s:.1f} s, "
               f"{sum(client.count() for client in clients)} records", flush=True)
         return len(lost)
 
@@ -136,7 +139,8 @@ class Campaign:
             kind = self.args.on[(seed - self.args.seed) % len(self.args.on)]
             wrong = self.disk(kind, seed, min(CUTS_PER_DISK, self.args.cuts - self.cuts))
             if wrong:
-                print(f"WRONG: {wrong}\nthe disk after its last cut, and the output: {self.args.keep}/{kind}-{seed}*\n"
+                print(f"WRONG: {wrong}\nthe last cuts: {self.last_cuts}\n"
+                      f"the disk after them, and the output: {self.args.keep}/{kind}-{seed}*\n"
                       f"again: make power-cuts N={CUTS_PER_DISK} ARGS=\"--on {kind} --seed {seed}\"")
             seed += 1
         return wrong

@@ -1,4 +1,4 @@
-#!/bin/bash
+#!/bin/sh
 # The first process of the Linux that machine.py starts. The kernel's command line has
 #   WORK     the folder of the host with the disk and the settings
 #   KIND     the disk's file system     LOOP     the module for loop devices     PROGRAM  dlogd
@@ -9,11 +9,13 @@ fail() {
     sleep infinity
 }
 mount -t proc proc /proc
-mount -t devtmpfs dev /dev 2>/dev/null
+mount -t sysfs sys /sys
 mount -t tmpfs tmp /run
-ip link set lo up
-ip addr add "$ADDRESS" dev vec0
-ip link set vec0 up
+ip -batch - <<END
+link set lo up
+addr add $ADDRESS dev vec0
+link set vec0 up
+END
 
 # A disk of this kernel's own (ubd) would not pass flushes on to its file; a loop device does.
 insmod "$LOOP" || fail "no loop devices"

@@ -45,10 +45,10 @@ def choose(writes: list[Write], way: str, rng: random.Random) -> list[Write]:
     share = rng.choice([0.1, 0.5, 0.9])
     return [(pos, rng.choice(olds)) for (pos, _), olds in versions.items() if rng.random() < share]
 
-def lose_writes(disk: str, undo: str, rng: random.Random) -> str:
+def lose_writes(disk: str, undo: str, rng: random.Random, tears_pages: bool) -> str:
     """Changes the file DISK to what a power cut may have left; returns what was done, for people."""
     writes = read_undo(undo)
-    way = rng.choice(WAYS)
+    way = rng.choice([way for way in WAYS if tears_pages or way != "sectors"])
     chosen = choose(writes, way, rng)
     with open(disk, "r+b") as file:
         for pos, old in chosen:

@@ -1,4 +1,6 @@
 """machine: a Linux in a process (User Mode Linux) that runs dlogd on a disk of its own, until its power is cut."""
+import contextlib
+import functools
 import os
 import random
 import shutil
@@ -12,7 +14,11 @@ from power.lost_writes import lose_writes
 HERE = os.path.dirname(os.path.abspath(__file__))
 HOST, GUEST, PORT = "10.26.0.1", "10.26.0.2", 9092
 DISK_SIZE = 1 << 30
-START_S = 150           # a machine boots in 3 to 10 seconds, when the one around it has nothing else to do
+START_S = 150           # a machine boots in about a second, when the one around it has nothing else to do
+FLUSH_S = 1             # how long a cut waits for the next flush of the disk
+
+# Most of a kernel's boot is benchmarks, self-tests and terminals that nothing here needs.
+QUICK_BOOT = ["lpj=10000000", "initcall_blacklist=raid6_select_algo", "cryptomgr.notests", "pty.legacy_count=0"]
 
 # What to mount, and what makes it.
 FILE_SYSTEMS = {"ext4": ("ext4", ["mkfs.ext4", "-q", "-F"]),
@@ -43,6 +49,7 @@ def connect() -> None:
     wires.run("ip", "addr", "add", f"{HOST}/24", "dev", "tap0")
     wires.run("ip", "link", "set", "tap0", "up")
 
+@functools.cache
 def loop_module() -> str:
     files = subprocess.run(["dpkg", "-L", "user-mode-linux"], capture_output=True, text=True, check=True).stdout
     return next(path for path in files.split() if path.endswith("/block/loop.ko"))
@@ -55,7 +62,8 @@ class Machine:
         self.program, self.volatile, self.folder = os.path.abspath(program), os.path.abspath(volatile), folder
         self.mounted_as, make = FILE_SYSTEMS[file_system]
         self.has_journal = file_system != "nojournal"
-        self.disk, self.undo = f"{folder}/disk", f"{folder}/undo"
+        self.tears_pages = file_system != "xfs"     # it does not mount when a block of a directory is half written
+        self.disk, self.undo, self.switch = f"{folder}/disk", f"{folder}/undo", f"{folder}/switch"
         self.before, self.output_path = f"{folder}/disk.before", f"{folder}/output"
         self.process: subprocess.Popen | None = None
         self.mark = 0           # where the output of this start begins
@@ -68,11 +76,12 @@ class Machine:
     def start(self) -> None:
         """Returns at once."""
         environment = {name: value for name, value in os.environ.items() if name not in ("TMPDIR", "TMP", "TEMP")}
-        environment |= {"VOLATILE_DISK": self.disk, "VOLATILE_UNDO": self.undo, "LD_PRELOAD": self.volatile}
+        environment |= {"VOLATILE_DISK": self.disk, "VOLATILE_UNDO": self.undo, "VOLATILE_SWITCH": self.switch,
+                        "LD_PRELOAD": self.volatile}
         command = ["linux.uml", "mem=512M", "root=/dev/root", "rootfstype=hostfs", "rootflags=/", "ro", "quiet",
                    "con=null", "con0=fd:0,fd:1", "vec0:transport=tap,ifname=tap0,depth=64", f"init={HERE}/init.sh",
                    f"WORK={self.folder}", f"KIND={self.mounted_as}", f"LOOP={loop_module()}",
-                   f"PROGRAM={self.program}", f"ADDRESS={GUEST}/24"]
+                   f"PROGRAM={self.program}", f"ADDRESS={GUEST}/24", *QUICK_BOOT]
         with open(self.output_path, "ab") as output:
             self.mark = output.tell()
             self.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=output, stderr=output,
@@ -105,9 +114,14 @@ class Machine:
             self.process.wait()
 
     def cut(self, rng: random.Random) -> str:
-        """The power goes; returns what the disk lost."""
+        """The power goes; returns what the disk lost. A flush takes no time here, so at a random moment the cache
+        is mostly empty. Three cuts in four therefore come just before a flush, when it is fullest."""
+        if rng.random() < 0.75:
+            with open(self.switch, "wb"), contextlib.suppress(subprocess.TimeoutExpired):
+                self.process.wait(FLUSH_S)
+            os.unlink(self.switch)
         self.close()
-        lost = lose_writes(self.disk, self.undo, rng)
+        lost = lose_writes(self.disk, self.undo, rng, self.tears_pages)
         os.unlink(self.undo)
         if not self.has_journal:        # as every system does before it mounts such a disk
             subprocess.run(["e2fsck", "-fy", self.disk], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, check=False)

@@ -3,7 +3,7 @@ import time
 
 import confluent_kafka as ck
 
-from power.clients import READ_S, REQUEST_S, Client
+from power.clients import REQUEST_S, Client
 
 ENDS_MAX = 20           # tries to end a transaction
 
@@ -79,7 +79,7 @@ class Transactions(Client):
             if is_committed != (number in there):
                 raise AssertionError(f"transaction {number} was {'committed' if is_committed else 'aborted'} and is "
                                      f"{'' if number in there else 'not '}there")
-        offset = max(self.member.committed([ck.TopicPartition("records", 0)], READ_S)[0].offset, 0)
+        offset = max(self.committed(self.member, [ck.TopicPartition("records", 0)])[0].offset, 0)
         if offset not in self.offsets:
             raise AssertionError(f"group {self.GROUP}: its offset is {offset}, not one of {self.offsets}")
 

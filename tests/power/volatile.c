@@ -4,11 +4,13 @@
  * $VOLATILE_DISK is the file that holds the disk. Every write goes there at once; the bytes it
  * replaces are appended to $VOLATILE_UNDO, and a flush (fsync, fdatasync) empties that file. So
  * after the process was killed it has what a power cut may take back; lost_writes.py does that.
+ * Once the file $VOLATILE_SWITCH exists, the next flush kills the process group instead.
  *
  * A record of $VOLATILE_UNDO is a struct replaced up to old, in the machine's byte order, and then
  * size bytes.
  */
 #include <fcntl.h>
+#include <signal.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -26,6 +28,7 @@ struct replaced {
 static struct replaced replaced;
 static struct stat disk;
 static int undo_fd = -1;
+static const char *switch_path;
 
 /* A descriptor out of the way: the process that is preloaded numbers its own from below. */
 __attribute__((constructor)) static void open_undo(void)
@@ -36,6 +39,7 @@ __attribute__((constructor)) static void open_undo(void)
 
     if (disk_path == NULL || undo_path == NULL || stat(disk_path, &disk) != 0)
         return;
+    switch_path = getenv("VOLATILE_SWITCH");
     fd = open(undo_path, O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
     if (fd < 0)
         abort();
@@ -70,6 +74,13 @@ static void remember(int fd, size_t size, off64_t pos)
         abort();
 }
 
+static int flush(void)
+{
+    if (switch_path != NULL && access(switch_path, F_OK) == 0)
+        kill(0, SIGKILL);
+    return ftruncate(undo_fd, 0);
+}
+
 ssize_t pwrite64(int fd, const void *buf, size_t n, off64_t offset)
 {
     if (is_disk(fd))
@@ -79,10 +90,10 @@ ssize_t pwrite64(int fd, const void *buf, size_t n, off64_t offset)
 
 int fsync(int fd)
 {
-    return is_disk(fd) ? ftruncate(undo_fd, 0) : (int)syscall(SYS_fsync, fd);
+    return is_disk(fd) ? flush() : (int)syscall(SYS_fsync, fd);
 }
 
 int fdatasync(int fildes)
 {
-    return is_disk(fildes) ? ftruncate(undo_fd, 0) : (int)syscall(SYS_fdatasync, fildes);
+    return is_disk(fildes) ? flush() : (int)syscall(SYS_fdatasync, fildes);
 }
