@@ -1,7 +1,9 @@
 #include "controller/controller_priv.h"
+#include "os/dir.h"
 #include "os/os.h"
 #include "replica/manager.h"
 #include "storage/log_pulse.h"
+#include "trace/trace.h"
 
 /*
  * A disk that hangs: this node asks to be fenced, so that others lead its partitions (life.c). When
@@ -40,8 +42,24 @@ bool controller_has_others(const struct controller *ctl)
     return atomic_load(&ctl->has_others);
 }
 
+static void unsafe_syncs_tell(const struct controller *ctl)
+{
+    for (size_t i = 0; i < replica_roots_count(ctl->roots); i++) {
+        struct log_root *root = replica_roots_at(ctl->roots, i);
+
+        if (!log_root_is_broken(root) && os_dir_skips_flushes(log_root_dir(root)))
+            trace_event(
+                ctl->trace, TRACE_WARN, TRACE_STORAGE, "sync_unsafe",
+                TRACE_FIELDS(trace_text("directory", log_root_path(root)),
+                             trace_text("text",
+                                        "on ext4 without a journal this Linux can lose synced "
+                                        "records in a power cut: add a journal (tune2fs -j)")));
+    }
+}
+
 void controller_hang_init(struct controller *ctl)
 {
+    unsafe_syncs_tell(ctl);
     replica_hang_init(&ctl->hang, ctl->roots, ctl->config, ctl->trace);
     ctl->hang_timer.fire = on_timer;
     loop_timer_start(ctl->loop, &ctl->hang_timer, loop_now_ms(ctl->loop) + REPLICA_HANG_LOOK_MS);

@@ -41,6 +41,9 @@ NODISCARD enum err os_dir_sync(struct os_dir *dir);
  */
 NODISCARD enum err os_dir_sync_all(struct os_dir *dir, int64_t dirty_max);
 
+/* Is its file system known to return from a sync while the data is in the disk's cache? */
+bool os_dir_skips_flushes(const struct os_dir *dir);
+
 /* Are both in one file system, so that an os_dir_sync_all() of one does for the other, too? */
 bool os_dir_is_beside(const struct os_dir *dir, const struct os_dir *other);
 

@@ -3,6 +3,7 @@ module_sources = files(
   'errno.c',
   'file.c',
   'fork.c',
+  'journal.c',
   'memory.c',
   'os.c',
   'path.c',

@@ -27,6 +27,10 @@ void os_proc_read(const char *path, char text_out[OS_PROC_SIZE]);
  */
 int64_t os_memory_allowed(const char *root);
 
+/* os_dir_skips_flushes() of the file system on `device`, under this release of Linux; `root` as
+ * above. */
+bool os_device_skips_flushes(const char *root, dev_t device, const char *release);
+
 /*
  * openat(2), also after EINTR; errno says why it is -1. Never the number of a standard stream: a
  * process that was started without one would print its next message into a log.

@@ -195,6 +195,11 @@ enum err os_dir_sync_all(struct os_dir *dir, int64_t dirty_max)
     return e;
 }
 
+bool os_dir_skips_flushes(const struct os_dir *dir)
+{
+    return false;
+}
+
 bool os_dir_is_beside(const struct os_dir *dir, const struct os_dir *other)
 {
     return dir->node == other->node;

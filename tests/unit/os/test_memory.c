@@ -2,13 +2,15 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/sysmacros.h>
 #include <unistd.h>
 
 #include "lib/folder.h"
 #include "os/os_priv.h"
 #include "unit.h"
 
-/* What the control groups of a process allow, in files as Linux shows them. */
+/* What the control groups of a process allow, and whether ext4 has a journal, in files as Linux
+ * shows them. */
 
 struct root {
     char path[TEST_FOLDER_SIZE];
@@ -106,7 +108,24 @@ static void a_machine_has_memory(void **state)
 
 #define ROOT_TEST(f) cmocka_unit_test_setup_teardown(f, open_root, close_root)
 
-TESTS(test_memory, ROOT_TEST(no_group_is_no_limit), ROOT_TEST(the_least_limit_above_holds),
+static void ext4_without_a_journal_skips_flushes_on_old_kernels(void **state)
+{
+    const struct root *root = *state;
+    dev_t device = makedev(8, 17);
+
+    assert_false(os_device_skips_flushes(root->path, device, "6.1.0-18-amd64"));
+    put(root, "/sys/dev/block/8:17/uevent", "MAJOR=8\nMINOR=17\nDEVNAME=sdb1\nDEVTYPE=partition\n");
+    put(root, "/sys/fs/ext4/sdb1/journal_task", "312\n");
+    assert_false(os_device_skips_flushes(root->path, device, "6.1.0-18-amd64"));
+    put(root, "/sys/fs/ext4/sdb1/journal_task", "<none>\n");
+    assert_true(os_device_skips_flushes(root->path, device, "6.1.0-18-amd64"));
+    assert_true(os_device_skips_flushes(root->path, device, "5.15.0"));
+    assert_false(os_device_skips_flushes(root->path, device, "6.12.9"));
+    assert_false(os_device_skips_flushes(root->path, device, "7.0.0"));
+}
+
+TESTS(test_memory, ROOT_TEST(ext4_without_a_journal_skips_flushes_on_old_kernels),
+      ROOT_TEST(no_group_is_no_limit), ROOT_TEST(the_least_limit_above_holds),
       ROOT_TEST(version_1_has_a_tree_of_its_own),
       ROOT_TEST(a_group_that_is_not_there_is_the_mount_point),
       cmocka_unit_test(a_machine_has_memory));
