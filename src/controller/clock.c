@@ -46,6 +46,8 @@ static bool read_past(const struct controller *ctl, struct meta_clock_past *past
         is_kept = false;
     }
     buf_release(&text);
+    if (latest > 0 && latest < earliest) /* one of them is damaged: the earlier deletes less */
+        earliest = latest;
     *past_out = (struct meta_clock_past){.earliest_ms = earliest,
                                          .waited_ms = waited,
                                          .latest_ms = latest > earliest ? latest : earliest};
