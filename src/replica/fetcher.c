@@ -328,6 +328,14 @@ static enum err out_of_range(struct partition *p,
     return partition_diverge(p, log_last_epoch(partition_log(p)), data->high_watermark);
 }
 
+/* The answer comes from a log, though perhaps from one that ends before ours. */
+static bool has_log(const struct wire_fetch_response_partition_data *data)
+{
+    return data->error_code == WIRE_ERROR_NONE ||
+           data->error_code == WIRE_ERROR_OFFSET_OUT_OF_RANGE ||
+           data->error_code == WIRE_ERROR_OFFSET_NOT_AVAILABLE; /* the same, of a follower */
+}
+
 static void take(struct replica_follow *follow,
                  const struct wire_fetch_response_partition_data *data)
 {
@@ -335,8 +343,7 @@ static void take(struct replica_follow *follow,
     bool is_cut = false;
     enum err e = E_OK;
 
-    if (!follow->is_copying &&
-        (data->error_code == WIRE_ERROR_NONE || data->error_code == WIRE_ERROR_OFFSET_OUT_OF_RANGE))
+    if (!follow->is_copying && has_log(data))
         e = partition_drop_damage(p, &is_cut);
     if (e != E_OK) {
         failed(follow, (struct replica_trouble){TRACE_WARN, "follow_failed", .err = e});

@@ -20,7 +20,7 @@ static void note_members(struct survey *s, const struct survey_state *state)
 
         if (id == state->self)
             continue;
-        *member = (struct survey_member){.id = id, .heard_ms = INT64_MIN};
+        *member = (struct survey_member){.id = id, .spent_ms = INT64_MIN, .heard_ms = INT64_MIN};
         for (int32_t k = 0; k < before.count; k++) {
             if (before.members[k].id == id && before.leader_epoch == state->leader_epoch)
                 *member = before.members[k];
@@ -33,7 +33,8 @@ static void note_members(struct survey *s, const struct survey_state *state)
 
 void survey_begin(struct survey *s, const struct survey_state *state, int64_t now_ms)
 {
-    *s = (struct survey){.leader_epoch = state->leader_epoch, .began_ms = now_ms};
+    *s = (struct survey){
+        .leader_epoch = state->leader_epoch, .began_ms = now_ms, .stalled_ms = INT64_MAX};
     note_members(s, state);
 }
 
@@ -52,12 +53,19 @@ void survey_answered(struct survey *s, int32_t id, const struct survey_log *log,
     member->heard_ms = now_ms;
 }
 
-void survey_spent(struct survey *s, int32_t id)
+void survey_spent(struct survey *s, int32_t id, int64_t now_ms)
 {
     struct survey_member *member = find(s, id);
 
     if (member != NULL)
-        member->is_spent = true;
+        member->spent_ms = now_ms;
+    if (now_ms < s->stalled_ms)
+        s->stalled_ms = now_ms;
+}
+
+void survey_moved(struct survey *s)
+{
+    s->stalled_ms = INT64_MAX;
 }
 
 /*
@@ -102,18 +110,23 @@ static int64_t patience_ms(const struct survey *s, bool has_lost, int64_t now_ms
 enum survey_verdict survey_decide(const struct survey *s, const struct survey_log *own,
                                   bool has_lost, int64_t now_ms, int32_t *id_out)
 {
-    const struct survey_log *best = own;
+    bool gives_up = s->stalled_ms <= now_ms - SURVEY_LOSS_MS;
+    const struct survey_member *best = NULL;
 
     for (int32_t i = 0; i < s->count; i++) {
         const struct survey_member *member = &s->members[i];
 
-        if (member->is_spent || is_missing(member, now_ms) || !has_more(&member->log, best))
+        if (is_missing(member, now_ms) || !has_more(&member->log, own) ||
+            (gives_up && member->spent_ms != INT64_MIN))
             continue;
-        best = &member->log;
-        *id_out = member->id;
+        if (best == NULL || member->spent_ms < best->spent_ms ||
+            (member->spent_ms == best->spent_ms && has_more(&member->log, &best->log)))
+            best = member;
     }
-    if (best != own)
+    if (best != NULL) {
+        *id_out = best->id;
         return SURVEY_COPY;
+    }
     return now_ms - s->began_ms >= patience_ms(s, has_lost, now_ms) ? SURVEY_LEAD : SURVEY_ASK;
 }
 

@@ -18,7 +18,8 @@
  *   ask --all answered, or enough and time is up--> lead
  *    ^ \--somebody has more--> copy --its end is reached--> ask
  *
- * Invariant: a replica that answered lately and has more than we is copied before we lead.
+ * Invariant: a replica that answered lately and has more than we is copied before we lead, unless
+ * copying has made no progress for SURVEY_LOSS_MS.
  */
 enum {
     SURVEY_ALONE_MS = 1000,     /* wait for replicas that were not in sync */
@@ -37,7 +38,7 @@ struct survey_log {
 struct survey_member {
     int32_t id;
     bool is_eligible; /* it may have acknowledged what we lack */
-    bool is_spent;    /* it does not give what it has: its own log is damaged there */
+    int64_t spent_ms; /* when it last did not give what it has; INT64_MIN: never */
     int64_t heard_ms; /* INT64_MIN: never */
     struct survey_log log;
 };
@@ -45,6 +46,7 @@ struct survey_member {
 struct survey {
     int32_t leader_epoch; /* that we are to lead in */
     int64_t began_ms;
+    int64_t stalled_ms; /* since when nothing is copied, though there is more; INT64_MAX: it is */
     int32_t count;
     struct survey_member members[META_REPLICAS_MAX];
 };
@@ -66,8 +68,14 @@ void survey_apply(struct survey *s, const struct survey_state *state);
 /* A replica said what it has. Ignored when it is none. */
 void survey_answered(struct survey *s, int32_t id, const struct survey_log *log, int64_t now_ms);
 
-/* We copied from that replica, and it gives no more, though it has. */
-void survey_spent(struct survey *s, int32_t id);
+/*
+ * We copy from that replica, and it gives no more, though it has: it is slow, or its log is damaged
+ * there. Others are tried before it.
+ */
+void survey_spent(struct survey *s, int32_t id, int64_t now_ms);
+
+/* Copying has moved our end. */
+void survey_moved(struct survey *s);
 
 enum survey_verdict {
     SURVEY_ASK,  /* go on asking */

@@ -264,11 +264,14 @@ static void watch_copy(struct replica_surveyor *s, struct replica_survey *survey
 {
     int64_t end = log_end_offset(survey->entry->partition->log);
 
+    if (end != survey->copied_end)
+        survey_moved(&survey->survey);
     if (survey->follows == META_NO_LEADER || end != survey->copied_end) {
         survey->copied_end = end;
         survey->copied_ms = now_ms(s);
     } else if (now_ms(s) - survey->copied_ms > SURVEY_MOST_MS) {
-        survey_spent(&survey->survey, survey->follows);
+        survey_spent(&survey->survey, survey->follows, now_ms(s));
+        survey->copied_ms = now_ms(s);
     }
 }
 

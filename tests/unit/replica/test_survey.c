@@ -132,8 +132,29 @@ static void one_that_gives_nothing_is_passed_over(void **state)
     answer(&s, 2, 6, 150, 5);
     answer(&s, 3, 6, 100, 5);
     assert_copies(&s, 2);
-    survey_spent(&s, 2);
-    assert_verdict(&s, 10, SURVEY_LEAD);
+    survey_spent(&s, 2, BEGIN_MS + 10);
+    assert_verdict(&s, 10, SURVEY_COPY); /* it may only be slow, and nobody else has more */
+    answer(&s, 2, 6, 150, SURVEY_LOSS_MS);
+    answer(&s, 3, 6, 100, SURVEY_LOSS_MS);
+    survey_spent(&s, 2, BEGIN_MS + SURVEY_LOSS_MS);
+    assert_verdict(&s, SURVEY_LOSS_MS + 9, SURVEY_COPY);
+    assert_verdict(&s, SURVEY_LOSS_MS + 10, SURVEY_LEAD);
+    survey_moved(&s);
+    assert_verdict(&s, SURVEY_LOSS_MS + 10, SURVEY_COPY);
+}
+
+static void those_that_give_nothing_are_tried_in_turn(void **state)
+{
+    struct survey s = survey_of(3, 3);
+
+    (void)state;
+    answer(&s, 2, 6, 150, 5);
+    answer(&s, 3, 6, 120, 5);
+    assert_copies(&s, 2);
+    survey_spent(&s, 2, BEGIN_MS + 6);
+    assert_copies(&s, 3);
+    survey_spent(&s, 3, BEGIN_MS + 7);
+    assert_copies(&s, 2);
 }
 
 static void another_epoch_asks_again(void **state)
@@ -162,4 +183,5 @@ TESTS(test_survey, cmocka_unit_test(leads_at_once_when_all_have_answered),
       cmocka_unit_test(those_out_of_sync_are_waited_for_shortly),
       cmocka_unit_test(an_old_answer_does_not_count),
       cmocka_unit_test(one_that_gives_nothing_is_passed_over),
+      cmocka_unit_test(those_that_give_nothing_are_tried_in_turn),
       cmocka_unit_test(another_epoch_asks_again));
