@@ -2,7 +2,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "controller/controller_priv.h"
 #include "os/os.h"
+#include "quorum/quorum_priv.h"
 #include "replica/hang.h"
 #include "replica/partition_priv.h"
 #include "replica/survey.h"
@@ -25,6 +27,9 @@
  *   refusals-forgotten: a batch behind one that was just refused is called out of order (--cuts)
  *   hang-unseen: nobody notices that a disk hangs
  *   clock-believed: a node believes its own clock, whatever the others say
+ *   clock-refuses: a leader whose clock is behind refuses records with the right time
+ *   copies-unused: a start does not look at the second copy of a damaged small file (--cuts)
+ *   old-disk-believed: a node with an old image of its disk claims to have everything
  *   undecided-served: a replica serves readers of committed records what is undecided (--txns)
  */
 static bool is_on(const char *name)
@@ -40,6 +45,12 @@ bool __real_replica_hang_look(struct replica_hang *hang, int64_t now_ms);
 bool __wrap_replica_hang_look(struct replica_hang *hang, int64_t now_ms);
 int64_t __real_os_earliest_ms(struct os *os);
 int64_t __wrap_os_earliest_ms(struct os *os);
+int64_t __real_os_latest_ms(struct os *os);
+int64_t __wrap_os_latest_ms(struct os *os);
+enum err __real_quorum_copy_read(struct os_dir *dir, const char *name, struct buf *text_out);
+enum err __wrap_quorum_copy_read(struct os_dir *dir, const char *name, struct buf *text_out);
+bool __real_controller_edition_is_old(const struct controller *ctl, const struct meta_broker *self);
+bool __wrap_controller_edition_is_old(const struct controller *ctl, const struct meta_broker *self);
 int32_t __real_log_last_epoch(const struct log *log);
 int32_t __wrap_log_last_epoch(const struct log *log);
 int64_t __real_log_synced_offset(const struct log *log);
@@ -129,6 +140,21 @@ bool __wrap_replica_hang_look(struct replica_hang *hang, int64_t now_ms)
 int64_t __wrap_os_earliest_ms(struct os *os)
 {
     return is_on("clock-believed") ? os_wall_ms(os) : __real_os_earliest_ms(os);
+}
+
+int64_t __wrap_os_latest_ms(struct os *os)
+{
+    return is_on("clock-refuses") ? os_wall_ms(os) : __real_os_latest_ms(os);
+}
+
+enum err __wrap_quorum_copy_read(struct os_dir *dir, const char *name, struct buf *text_out)
+{
+    return is_on("copies-unused") ? E_NOT_FOUND : __real_quorum_copy_read(dir, name, text_out);
+}
+
+bool __wrap_controller_edition_is_old(const struct controller *ctl, const struct meta_broker *self)
+{
+    return !is_on("old-disk-believed") && __real_controller_edition_is_old(ctl, self);
 }
 
 int32_t __wrap_log_last_epoch(const struct log *log)

@@ -39,7 +39,8 @@ struct client_world {
     int64_t session_ms;         /* of members */
     struct net_endpoint broker;
     struct net_endpoint (*leader_of)(void *ctx, int topic); /* instead, if there are several */
-    void *leader_ctx;
+    void (*on_last_end)(void *ctx); /* a client that leaves is about to commit; may be NULL */
+    void *leader_ctx;               /* of both */
     int topic_count;
     int partition_count;  /* of each topic */
     bool is_ending;       /* producers make nothing new */

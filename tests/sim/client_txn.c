@@ -141,9 +141,9 @@ static void batch_encode(struct txn_client *c, struct buf *out)
     for (int32_t i = 0; e == E_OK && i < c->count; i++) {
         int32_t value[] = {c->name.client, c->name.number, c->sequences[c->partition] + i};
 
-        e = batch_builder_add(
-            &builder,
-            &(struct record_draft){.timestamp_ms = 1, .value = slice_of(value, sizeof(value))});
+        e = batch_builder_add(&builder,
+                              &(struct record_draft){.timestamp_ms = loop_wall_ms(c->loop),
+                                                     .value = slice_of(value, sizeof(value))});
     }
     if (e == E_OK)
         e = batch_builder_finish(&builder, out);
@@ -260,10 +260,13 @@ static void on_recall(struct txn_client *c, const struct wire_offset_fetch_respo
 
 static void on_offset(struct txn_client *c, const struct wire_txn_offset_commit_response *m)
 {
-    if (m->topics_count != 1 || m->topics[0].partitions_count != 1)
+    if (m->topics_count != 1 || m->topics[0].partitions_count != 1) {
         check_fail(c->world->check, "client %d: no answer to its offset", c->name.client);
-    else if (is_done(c, "offset", m->topics[0].partitions[0].error_code))
+    } else if (is_done(c, "offset", m->topics[0].partitions[0].error_code)) {
         c->step = STEP_END;
+        if (c->is_last && c->world->on_last_end != NULL)
+            c->world->on_last_end(c->world->leader_ctx);
+    }
 }
 
 static void on_written(struct txn_client *c, const struct wire_produce_response *m)
@@ -274,7 +277,8 @@ static void on_written(struct txn_client *c, const struct wire_produce_response 
 
     if (!is_done(c, "write", error))
         return;
-    txn_check_written(c->world->txns, c->name, c->partition, c->count);
+    txn_check_written(c->world->txns, c->name, c->partition,
+                      m->responses[0].partition_responses[0].base_offset, c->count);
     c->sequences[c->partition] += c->count;
     c->count = 0;
     c->batches_left--;

@@ -259,6 +259,8 @@ bool txn_reader_is_at_end(const struct txn_reader *c, int64_t since_ns)
         if (c->parts[i].pos != c->parts[i].high_watermark ||
             c->parts[i].stable != c->parts[i].high_watermark)
             return false;
+        if (c->world->txns != NULL && c->parts[i].pos < txn_check_floor(c->world->txns, i))
+            return false;
     }
     return true;
 }

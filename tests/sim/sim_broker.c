@@ -12,7 +12,8 @@
 /*
  * sim-broker SEED [COUNT]           (or sim-cluster) COUNT worlds from SEED on
  *            --seed N | --seeds N   one, or N of them from 1 on
- *            --file FILE            those that FILE lists, one a line, # comments
+ *            --file FILE            those that FILE lists, one a line, perhaps with --txns or
+ * --cuts
  *            --jobs N               processes at once
  *            --failures N           each of which stops after N of them (10)
  *            --txns                 with transactional clients
@@ -108,6 +109,25 @@ static int share_run(const struct run *run, int job)
     return failures > 0 ? 1 : 0;
 }
 
+/* A line of a file may name a kind of world behind its seed. */
+static bool line_run(struct run run, uint64_t seed, const char *rest)
+{
+    const char *args = current_args;
+    bool is_good;
+
+    rest += strspn(rest, " ");
+    if (strncmp(rest, "--txns", strlen("--txns")) == 0) {
+        run.options.has_txns = true;
+        current_args = " ARGS=--txns";
+    } else if (strncmp(rest, "--cuts", strlen("--cuts")) == 0) {
+        run.options.has_cuts = true;
+        current_args = " ARGS=--cuts";
+    }
+    is_good = seed_run(&run, seed);
+    current_args = args;
+    return is_good;
+}
+
 static int file_run(struct run *run)
 {
     FILE *in = fopen(run->file, "r");
@@ -125,7 +145,7 @@ static int file_run(struct run *run)
 
         if (end == line)
             continue;
-        failures += seed_run(run, seed) ? 0 : 1;
+        failures += line_run(*run, seed, end) ? 0 : 1;
         run->count++;
     }
     fclose(in);

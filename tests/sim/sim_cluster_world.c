@@ -1,13 +1,10 @@
-#include "sim_broker_world.h"
-
 #include <stdio.h>
 #include <string.h>
 
-#include "client.h"
 #include "config/config.h"
 #include "main/node.h"
 #include "mem/mem.h"
-#include "operator.h"
+#include "sim_cluster.h"
 #include "trace/trace.h"
 
 /*
@@ -20,78 +17,16 @@
  * coordinators change their brokers, too: those of sim_txn_check.h, for a reader at each replica.
  *
  * In some worlds one node's clock is wrong by days, and nothing may be deleted for that; in some a
- * leader's disk hangs for long, and producers go on with the others.
+ * leader is off or its disk hangs for long, and producers go on with the others.
  */
 const char broker_world_program[] = "sim-cluster";
 const char broker_world_target[] = "sim-cluster";
 
 enum {
-    SERVERS = 3,
-    CLIENTS_MAX = 3,
-    SETTINGS_MAX = 24,
-    SETTING_SIZE = 96,
-    FAULT_KINDS = 12,
     SETTLE_S = 90,
-    HANG_S_MAX = 12, /* of a disk: longer than disk.hang.ms */
-    START_CALLS = 250,
     RECORDS_MAX = 400,
     START_S = 20,
-    STILL_S = 7,
-    CLOCK_DAYS_MAX = 8,
-    DAY_MS = 24 * 3600 * 1000,
     RETENTION_MS = 3600 * 1000,
-    LONG_HANG_S = 40,
-    TAKE_OVER_S = 25,
-};
-
-struct server {
-    struct cluster_world *world;
-    struct sim_node *node;
-    int32_t id;
-    struct node *running;
-    bool is_stopped;
-    int64_t start_at_ns; /* 0: nothing planned */
-    int64_t heal_at_ns;  /* 0: it reaches everybody */
-    int64_t calm_at_ns;
-};
-
-struct machine {
-    struct cluster_world *world;
-    struct client_world clients; /* its own, because an auditor has its own broker */
-    struct sim_node *node;
-    bool is_auditor;
-    struct producer_client *producer;
-    struct consumer_client *consumer;
-    struct txn_client *txn; /* and no producer or consumer */
-    struct txn_reader *txn_reader;
-    int number; /* of the transactional client, or of the reader */
-    int topic;  /* CLIENT_TXN_TOPIC: the two above */
-};
-
-struct cluster_world {
-    struct sim_world *world;
-    struct sim_operator *op;
-    struct rng rng;        /* for what is drawn beside the world's events */
-    struct rng beside;     /* for clocks and long hangs: worlds without them do not change */
-    struct server *wrong;  /* whose clock is; NULL: nobody's */
-    int64_t clock_off_ms;  /* by so much */
-    int64_t clock_next_ns; /* then it is another time */
-    bool is_verbose;
-    bool is_ending;
-    struct check *check;
-    char settings[SETTINGS_MAX][SETTING_SIZE];
-    int setting_count;
-    int topic_count;
-    struct txn_check *txns; /* NULL: a world without */
-    int64_t txns_over_ns;   /* readers have to ask again after that */
-    int64_t txns_end;       /* where those at each replica have to come to */
-    struct server servers[SERVERS];
-    struct server *victim; /* the one whose disk is damaged, or gets old; NULL: none */
-    struct sim_disk_image *image;
-    int64_t still_until_ns; /* no new faults: what was done needs all others to be there */
-    struct machine machines[CLIENTS_MAX + TXN_CLIENTS + SERVERS * (CHECK_TOPICS + 1)];
-    int machine_count;
-    size_t memory_peak;
 };
 
 /* Servers. */
@@ -165,33 +100,12 @@ static void server_main(void *ctx, struct os *os)
     s->is_stopped = e == E_OK;
 }
 
-static void server_start(struct server *s)
+void server_start(struct server *s)
 {
     s->running = NULL;
     s->is_stopped = false;
     s->start_at_ns = 0;
     sim_node_start(s->node, server_main, s);
-}
-
-/* However it came: note what its end means. */
-static void server_note(struct server *s)
-{
-    struct cluster_world *w = s->world;
-
-    if (sim_node_memory_peak(s->node) > w->memory_peak)
-        w->memory_peak = sim_node_memory_peak(s->node);
-    if (!sim_node_is_up(s->node) && s->is_stopped && sim_node_leaked(s->node) > 0)
-        check_fail(w->check, "%zu bytes leaked by an orderly stop", sim_node_leaked(s->node));
-}
-
-static void disk_calm(struct server *s)
-{
-    struct sim_disk_faults *disk = sim_node_disk(s->node);
-
-    disk->sync_ns_min = 20 * SIM_US;
-    disk->sync_ns_max = 800 * SIM_US;
-    disk->slow_sync_ppm = 0;
-    s->calm_at_ns = 0;
 }
 
 /* Clients. */
@@ -207,6 +121,17 @@ static struct net_endpoint leader_of(void *ctx, int topic)
         leader = 1 + (int32_t)rng_below(&w->rng, SERVERS);
     snprintf(to.host, sizeof(to.host), "10.0.0.%d", (int)leader);
     return to;
+}
+
+/* The leader that is to write the markers of a last transaction loses its power at the first. */
+static void on_last_end(void *ctx)
+{
+    struct cluster_world *w = ctx;
+    int32_t leader = sim_operator_topic(w->op, CLIENT_TXN_TOPIC)->leader;
+
+    if (leader >= 1 && !w->is_ending && rng_chance(&w->beside, 1, 2) &&
+        sim_node_is_up(w->servers[leader - 1].node))
+        sim_node_crash_after(w->servers[leader - 1].node, 1);
 }
 
 static void client_main(void *ctx, struct os *os)
@@ -250,6 +175,7 @@ static struct machine *machine_new(struct cluster_world *w, int topic)
                                        .topic_count = w->topic_count,
                                        .partition_count = 1,
                                        .leader_of = leader_of,
+                                       .on_last_end = on_last_end,
                                        .leader_ctx = w};
     return m;
 }
@@ -304,7 +230,7 @@ static void world_make(struct cluster_world *w, uint64_t seed)
         snprintf(host, sizeof(host), "10.0.0.%d", i + 1);
         *s = (struct server){.world = w, .id = i + 1, .node = sim_node_new(w->world, host)};
         sim_node_disk(s->node)->is_tearing = rng_chance(&w->rng, 1, 2);
-        disk_calm(s);
+        server_calm(s);
     }
     if (rng_chance(&w->rng, 1, 2))
         w->victim = &w->servers[rng_below(&w->rng, SERVERS)];
@@ -323,227 +249,6 @@ static void txns_make(struct cluster_world *w)
     w->txns = txn_check_new(w->check);
     for (int i = 0; i < count; i++)
         machine_new(w, CLIENT_TXN_TOPIC)->number = i;
-}
-
-/* Faults. */
-
-/* One that clients write to, or the coordinators. */
-static int topic_draw(struct cluster_world *w)
-{
-    if (w->txns != NULL && rng_chance(&w->rng, 2, 3))
-        return (int)rng_between(&w->rng, CLIENT_TXN_TOPIC, CLIENT_TOPICS - 1);
-    return (int)rng_below(&w->rng, (uint64_t)w->topic_count);
-}
-
-static void fault_cut(struct cluster_world *w, struct server *s)
-{
-    struct server *other = &w->servers[rng_below(&w->rng, SERVERS)];
-    uint64_t ways = 1 + rng_below(&w->rng, 3);
-
-    if (ways == 1)
-        sim_net_cut(s->node, other->node);
-    else if (ways == 2)
-        sim_net_cut(other->node, s->node);
-    for (int i = 0; ways == 3 && i < SERVERS; i++) { /* from all others */
-        sim_net_cut(s->node, w->servers[i].node);
-        sim_net_cut(w->servers[i].node, s->node);
-    }
-    s->heal_at_ns = sim_now_ns(w->world) + rng_between(&w->rng, 10 * SIM_MS, 6 * SIM_S);
-}
-
-static void server_heal(struct server *s)
-{
-    for (int i = 0; i < SERVERS; i++) {
-        sim_net_heal(s->node, s->world->servers[i].node);
-        sim_net_heal(s->world->servers[i].node, s->node);
-    }
-    s->heal_at_ns = 0;
-}
-
-static void fault_disk(struct cluster_world *w, struct server *s)
-{
-    struct sim_disk_faults *disk = sim_node_disk(s->node);
-
-    if (rng_chance(&w->rng, 1, 4)) {
-        int64_t ns = rng_between(&w->rng, SIM_S, HANG_S_MAX * SIM_S);
-
-        sim_node_hang_disk(s->node, ns);
-        s->calm_at_ns = sim_now_ns(w->world) + ns;
-        return;
-    }
-    disk->sync_ns_max = rng_between(&w->rng, 5 * SIM_MS, 100 * SIM_MS);
-    disk->slow_sync_ppm = 50000;
-    disk->slow_sync_ns = SIM_S;
-    s->calm_at_ns = sim_now_ns(w->world) + rng_between(&w->rng, 100 * SIM_MS, 3 * SIM_S);
-}
-
-/*
- * An old image of the victim's whole disk is put back: also votes and metadata are those of then.
- * The others are there again before it is over that voters and leaders wait for them.
- */
-static void disk_restore(struct cluster_world *w)
-{
-    int64_t now_ns = sim_now_ns(w->world);
-
-    if (!sim_disk_restore(w->victim->node, w->image, "/data"))
-        return;
-    w->still_until_ns = now_ns + STILL_S * SIM_S;
-    for (int i = 0; i < SERVERS; i++) {
-        w->servers[i].start_at_ns = now_ns + rng_between(&w->rng, SIM_MS, SIM_S);
-        server_heal(&w->servers[i]);
-        disk_calm(&w->servers[i]);
-        sim_node_hang_disk(w->servers[i].node, 0);
-    }
-}
-
-/*
- * An old image of the victim's partitions is put back, as when they have a disk of their own. It
- * knows that by itself, so whoever has what it lacks may stay away for long.
- */
-static void partitions_restore(struct cluster_world *w)
-{
-    static const char *const others[] = {"/data/__consumer_offsets-0",
-                                         "/data/__transaction_state-0"};
-    struct sim_node *node = w->victim->node;
-    char dir[64];
-
-    for (int t = 0; t < w->topic_count; t++) {
-        snprintf(dir, sizeof(dir), "/data/t%d-0", t);
-        sim_disk_restore(node, w->image, dir);
-    }
-    for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++)
-        sim_disk_restore(node, w->image, others[i]);
-    sim_disk_cut(node, "/data/dlog.edition", 0); /* any older one, and none, is the same */
-}
-
-/*
- * The victim's disk is not what it was when its power went: a bit has flipped in a log, or the end
- * of it is gone, or an old image was put back. The other copies are whole.
- */
-static void disk_damage(struct cluster_world *w)
-{
-    struct sim_node *node = w->victim->node;
-    char dir[64], name[64], path[160];
-    int64_t size;
-
-    snprintf(dir, sizeof(dir), "/data/t%d-0", (int)rng_below(&w->rng, (uint64_t)w->topic_count));
-    if (w->image == NULL && rng_chance(&w->rng, 1, 3)) {
-        w->image = sim_disk_save(node);
-    } else if (w->image != NULL && rng_chance(&w->rng, 1, 2)) {
-        disk_restore(w);
-        return;
-    } else if (w->image != NULL && rng_chance(&w->rng, 1, 2)) {
-        partitions_restore(w);
-        return;
-    }
-    if (!sim_disk_last(node, dir, ".log", name, sizeof(name)))
-        return;
-    snprintf(path, sizeof(path), "%s/%s", dir, name);
-    size = sim_disk_size(node, path);
-    if (size <= 0)
-        return;
-    if (rng_chance(&w->rng, 1, 2))
-        sim_disk_flip(node, path, (int64_t)rng_below(&w->rng, (uint64_t)size), 4);
-    else
-        sim_disk_cut(node, path, (int64_t)rng_below(&w->rng, (uint64_t)size));
-}
-
-/* The power of the whole room; the victim may be the first to come back. */
-static void fault_room(struct cluster_world *w)
-{
-    for (int i = 0; i < SERVERS; i++)
-        sim_node_crash(w->servers[i].node);
-    if (w->victim == NULL)
-        return;
-    disk_damage(w);
-    w->victim->start_at_ns = sim_now_ns(w->world) + 1;
-}
-
-static void fault_draw(struct cluster_world *w)
-{
-    struct server *s = &w->servers[rng_below(&w->rng, SERVERS)];
-
-    if (!sim_node_is_up(s->node) || sim_now_ns(w->world) < w->still_until_ns)
-        return;
-    switch (rng_below(&w->rng, FAULT_KINDS)) {
-    case 0:
-        sim_node_crash(s->node);
-        break;
-    case 1:
-        sim_node_crash_after(s->node, 1 + rng_below(&w->rng, 60));
-        break;
-    case 2:
-        sim_node_kill(s->node);
-        break;
-    case 3:
-        if (s->running != NULL)
-            node_stop(s->running);
-        s->running = NULL;
-        break;
-    case 4:
-        sim_node_pause(s->node, rng_between(&w->rng, 10 * SIM_MS, 4 * SIM_S));
-        break;
-    case 5:
-    case 6:
-        fault_cut(w, s);
-        break;
-    case 7:
-        sim_net_reset(s->node, w->servers[rng_below(&w->rng, SERVERS)].node);
-        break;
-    case 8:
-        fault_disk(w, s);
-        break;
-    case 9:
-        fault_room(w);
-        break;
-    default: /* another leader, for no reason */
-        sim_operator_elect(w->op, topic_draw(w));
-        break;
-    }
-}
-
-/*
- * One clock jumps by days, ahead and back to the right time, or runs too fast. It is never behind:
- * while another node is away nobody knows which of two clocks is right, and the older time counts.
- */
-static void clock_change(struct cluster_world *w)
-{
-    int64_t most_ms = rng_chance(&w->beside, 1, 2) ? (int64_t)CLOCK_DAYS_MAX * DAY_MS : 2000;
-    int64_t ms = rng_between(&w->beside, 1, most_ms);
-
-    if (w->clock_off_ms != 0 && rng_chance(&w->beside, 1, 3))
-        ms = -w->clock_off_ms;
-    w->clock_off_ms += ms;
-    w->clock_next_ns = sim_now_ns(w->world) + rng_between(&w->beside, 50 * SIM_MS, 3 * SIM_S);
-    sim_node_jump_clock(w->wrong->node, ms);
-}
-
-/* What time brings: ends of faults, and next lives. */
-static void time_passes(struct cluster_world *w)
-{
-    int64_t now_ns = sim_now_ns(w->world);
-
-    if (w->wrong != NULL && w->clock_next_ns <= now_ns)
-        clock_change(w);
-
-    for (int i = 0; i < SERVERS; i++) {
-        struct server *s = &w->servers[i];
-
-        server_note(s);
-        if (s->heal_at_ns > 0 && s->heal_at_ns <= now_ns)
-            server_heal(s);
-        if (s->calm_at_ns > 0 && s->calm_at_ns <= now_ns)
-            disk_calm(s);
-        if (sim_node_is_up(s->node))
-            continue;
-        if (s->start_at_ns == 0) {
-            s->start_at_ns = now_ns + rng_between(&w->rng, SIM_MS, 3 * SIM_S);
-        } else if (s->start_at_ns <= now_ns || w->is_ending) {
-            server_start(s);
-            if (!w->is_ending && now_ns >= w->still_until_ns && rng_chance(&w->rng, 1, 5))
-                sim_node_crash_after(s->node, 1 + rng_below(&w->rng, START_CALLS));
-        }
-    }
 }
 
 /* Phases. */
@@ -580,7 +285,7 @@ static void farewell(struct cluster_world *w)
         int topic = rng_chance(&w->rng, 1, 2) ? CLIENT_TXN_TOPIC : CLIENT_OFFSETS_TOPIC;
 
         sim_run_until(w->world, sim_now_ns(w->world) + rng_between(&w->rng, SIM_MS, 100 * SIM_MS));
-        time_passes(w);
+        fault_time_passes(w);
         sim_operator_elect(w->op, topic);
     }
 }
@@ -593,42 +298,6 @@ static void clocks_make(struct cluster_world *w)
     w->wrong = &w->servers[rng_below(&w->beside, SERVERS)];
 }
 
-static bool has_pending(const struct cluster_world *w, int topic)
-{
-    for (int i = 0; i < w->machine_count; i++) {
-        const struct machine *m = &w->machines[i];
-
-        if (m->topic == topic && (m->producer == NULL || !producer_client_is_idle(m->producer)))
-            return true;
-    }
-    return false;
-}
-
-/* The disk of the first topic's leader hangs: before long producers get on without it. */
-static void hang_long(struct cluster_world *w)
-{
-    int64_t start_ns = sim_now_ns(w->world) + rng_between(&w->beside, SIM_S, 2 * SIM_S);
-    int64_t end_ns = start_ns + TAKE_OVER_S * SIM_S;
-    struct server *victim;
-    int64_t floor;
-
-    sim_run_until(w->world, start_ns);
-    if (sim_operator_topic(w->op, 0)->leader < 1)
-        return;
-    victim = &w->servers[sim_operator_topic(w->op, 0)->leader - 1];
-    sim_node_hang_disk(victim->node, LONG_HANG_S * SIM_S);
-    sim_run_until(w->world, start_ns + SIM_S); /* what was synced before is told */
-    floor = check_floor(w->check, 0);
-    while (!check_has_failed(w->check) && has_pending(w, 0) && check_floor(w->check, 0) == floor) {
-        if (sim_now_ns(w->world) > end_ns)
-            check_fail(w->check, "topic 0 takes no records %d s after the disk of broker %d hung",
-                       TAKE_OVER_S, (int)victim->id);
-        sim_run_until(w->world, sim_now_ns(w->world) + 20 * SIM_MS);
-        time_passes(w);
-    }
-    sim_node_hang_disk(victim->node, 0);
-}
-
 static void chaos(struct cluster_world *w)
 {
     int64_t end_ns = sim_now_ns(w->world) + rng_between(&w->rng, 2 * SIM_S, 12 * SIM_S);
@@ -637,7 +306,7 @@ static void chaos(struct cluster_world *w)
 
     while (sim_now_ns(w->world) < end_ns && !check_has_failed(w->check)) {
         sim_run_until(w->world, sim_now_ns(w->world) + rng_between(&w->rng, SIM_MS, gap_ns_max));
-        time_passes(w);
+        fault_time_passes(w);
         if (rng_chance(&w->rng, 1, 1 + calm))
             fault_draw(w);
     }
@@ -658,7 +327,7 @@ static void heal(struct cluster_world *w)
     for (int i = 0; i < SERVERS; i++) {
         sim_node_crash_after(w->servers[i].node, 0);
         server_heal(&w->servers[i]);
-        disk_calm(&w->servers[i]);
+        server_calm(&w->servers[i]);
     }
 }
 
@@ -728,7 +397,7 @@ static void settle(struct cluster_world *w, const char *what)
             return;
         }
         sim_run_until(w->world, sim_now_ns(w->world) + 20 * SIM_MS);
-        time_passes(w);
+        fault_time_passes(w);
     }
 }
 
@@ -778,18 +447,21 @@ void broker_world_run(const struct broker_run_options *options, struct broker_re
     rng_init(&w->beside, options->seed + 1);
     if (options->has_txns)
         txns_make(w);
-    else if (rng_chance(&w->beside, 1, 3))
+    if (rng_chance(&w->beside, 1, 3))
         clocks_make(w);
     for (int i = 0; i < w->machine_count; i++)
         w->machines[i].clients.retries_at_once = options->has_cuts;
+    w->has_cuts = options->has_cuts;
     w->is_verbose = options->is_verbose;
     for (int i = 0; w->is_verbose && i < w->setting_count; i++)
         fprintf(stderr, "%s\n", w->settings[i]);
     if (options->shows_trace)
         sim_trace_to(w->world, stdout);
     form(w);
-    if (!options->has_txns && rng_chance(&w->beside, 1, 6))
-        hang_long(w);
+    if (!options->has_txns && rng_chance(&w->beside, 1, 4))
+        fault_pull_one(w);
+    else if (w->victim != NULL && rng_chance(&w->beside, 1, 4))
+        fault_one_copy_left(w);
     chaos(w);
     farewell(w);
     heal(w);

@@ -13,6 +13,7 @@ struct txn_check {
     struct check *check;
     struct txn_record txns[TXN_CLIENTS][TXN_COUNT_MAX];
     int32_t latest[TXN_READERS][TXN_CLIENTS][TXN_PARTITIONS]; /* transaction served there */
+    int64_t floor[TXN_PARTITIONS];
 };
 
 struct txn_check *txn_check_new(struct check *check)
@@ -28,9 +29,17 @@ void txn_check_free(struct txn_check *tc)
     sim_free(tc);
 }
 
-void txn_check_written(struct txn_check *tc, struct txn_name name, int partition, int32_t count)
+void txn_check_written(struct txn_check *tc, struct txn_name name, int partition, int64_t offset,
+                       int32_t count)
 {
     tc->txns[name.client][name.number].written[partition] += count;
+    if (offset + count > tc->floor[partition])
+        tc->floor[partition] = offset + count;
+}
+
+int64_t txn_check_floor(const struct txn_check *tc, int partition)
+{
+    return tc->floor[partition];
 }
 
 static bool is_seen(const struct txn_record *txn)

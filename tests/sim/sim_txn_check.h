@@ -32,8 +32,13 @@ struct txn_name {
 struct txn_check *txn_check_new(struct check *check);
 void txn_check_free(struct txn_check *tc);
 
-/* So many records of the transaction are known to be in that partition. */
-void txn_check_written(struct txn_check *tc, struct txn_name name, int partition, int32_t count);
+/* So many records of the transaction are known to be in that partition, from `offset` on. */
+void txn_check_written(struct txn_check *tc, struct txn_name name, int partition, int64_t offset,
+                       int32_t count);
+
+/* The end of what was written there: a replica that serves less lags. */
+int64_t txn_check_floor(const struct txn_check *tc, int partition);
+
 void txn_check_fate(struct txn_check *tc, struct txn_name name, enum txn_fate fate);
 
 /* Reader number `reader` was served record `index` of what the transaction has in `partition`. */

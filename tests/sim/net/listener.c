@@ -64,15 +64,14 @@ void sim_listener_accept(struct list_node *entry)
     while ((n = list_pop_front(&todo)) != NULL) {
         struct sim_end *end = LIST_ENTRY(n, struct sim_end, pending);
         struct net_socket *socket = mem_alloc_zero(sizeof(*socket));
-        char peer[NET_HOST_SIZE + 8];
 
         if (socket == NULL) {
             sim_end_close(end);
             continue;
         }
         socket->end = end;
-        sim_end_peer(end, peer, sizeof(peer));
-        listener->options.on_accept(listener->options.ctx, socket, peer);
+        sim_end_peer(end, socket->peer, sizeof(socket->peer));
+        listener->options.on_accept(listener->options.ctx, socket, socket->peer);
     }
 }
 

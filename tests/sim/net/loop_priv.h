@@ -61,6 +61,7 @@ struct conn {
 struct net_socket {
     struct sim_end *end;
     bool is_connecting;
+    char peer[NET_HOST_SIZE + 8]; /* of one that was accepted */
 };
 
 /* Would a turn do anything for it now? */
