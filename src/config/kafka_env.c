@@ -49,8 +49,8 @@ static bool contains(struct slice text, const char *word)
 
 bool config_sounds_protective(struct slice name)
 {
-    static const char *const WORDS[] = {"acl",       "allow", "auth",  "cert", "jaas", "password",
-                                        "principal", "sasl",  "secur", "ssl",  "tls",  "user"};
+    static const char *const WORDS[] = {"acl",  "auth",  "cert", "jaas", "password", "principal",
+                                        "sasl", "secur", "ssl",  "tls",  "user"};
 
     for (size_t i = 0; i < COUNT(WORDS); i++) {
         if (contains(name, WORDS[i]))
@@ -185,14 +185,22 @@ static enum err default_set(struct config *c, enum config_id id, struct slice va
     return config_set(c, slice_of_text(config_entry(id).name), value, CONFIG_SOURCE_ENV, report);
 }
 
-static enum err listeners_derive(struct config *c, struct report *report)
+/*
+ * Apache's and Confluent's images listen at the ports that their variable advertises. Bitnami's,
+ * and Kafka itself, listen at 9092: there the advertised port may be one that 9092 is published as.
+ */
+static enum err listeners_derive(struct config *c, char *const *envp, struct report *report)
 {
+    static const char VARIABLE[] = "KAFKA_ADVERTISED_LISTENERS=";
     struct config_listener told[CONFIG_LISTENERS_MAX];
     size_t count = 0;
     struct buf text;
-    enum err e =
-        config_listeners_parse(config_text(c, CONFIG_ADVERTISED_LISTENERS), told, &count, report);
+    enum err e = E_OK;
 
+    for (size_t i = 0; e == E_OK && envp[i] != NULL; i++) {
+        if (begins(envp[i], VARIABLE))
+            e = config_listeners_parse(envp[i] + strlen(VARIABLE), told, &count, report);
+    }
     buf_init(&text, CONFIG_VALUE_SIZE_MAX);
     for (size_t i = 0; e == E_OK && i < count; i++)
         e = buf_printf(&text, "%s%s://:%u", i == 0 ? "" : ",", told[i].name,
@@ -244,9 +252,9 @@ static enum err protocols_check(const struct config *c, struct report *report)
     return e;
 }
 
-enum err config_complete_as_kafka(struct config *c, struct report *report)
+enum err config_complete_as_kafka(struct config *c, char *const *envp, struct report *report)
 {
-    enum err e = listeners_derive(c, report);
+    enum err e = listeners_derive(c, envp, report);
 
     if (e == E_OK)
         e = default_set(c, CONFIG_GRPC_LISTENERS, slice_of_text(""), report);

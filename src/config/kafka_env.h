@@ -18,7 +18,7 @@ struct config;
  *
  *     config_set_kafka_env(c, envp, &report);
  *     ... DLOG_ variables, which win; a file, which loses ...
- *     config_complete_as_kafka(c, &report);
+ *     config_complete_as_kafka(c, envp, &report);
  */
 
 /*
@@ -32,13 +32,14 @@ NODISCARD enum err config_set_kafka_env(struct config *c, char *const *envp, str
 
 /*
  * After all is set: without `listeners`, listen on every address at the ports of
- * advertised.listeners, or at 9092; serve no gRPC unless asked to.
+ * KAFKA_ADVERTISED_LISTENERS, or at 9092; serve no gRPC unless asked to.
  *
  *   E_INVAL  nothing says what a listener speaks. Kafka refuses that, too; to guess PLAINTEXT would
  *            open a port whose protection was mistyped
  *   E_NOMEM
  */
-NODISCARD enum err config_complete_as_kafka(struct config *c, struct report *report);
+NODISCARD enum err config_complete_as_kafka(struct config *c, char *const *envp,
+                                            struct report *report);
 
 /* Might an unknown setting of this name be meant to keep somebody out? */
 bool config_sounds_protective(struct slice name);

@@ -152,7 +152,7 @@ static enum err settings_load(const struct program *program, struct config *conf
     if (e == E_OK && file != NULL)
         e = config_parse_properties(config, buf_slice(&text), file, report);
     if (e == E_OK && program->is_kafka_env)
-        e = config_complete_as_kafka(config, report);
+        e = config_complete_as_kafka(config, program->envp, report);
     if (e == E_OK)
         e = config_check(config, report);
     buf_release(&text);

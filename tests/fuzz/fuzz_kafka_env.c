@@ -27,7 +27,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
         envp[i] = strsep(&rest, "\n");
     e = config_set_kafka_env(config, envp, &report);
     if (e == E_OK)
-        e = config_complete_as_kafka(config, &report);
+        e = config_complete_as_kafka(config, envp, &report);
     FUZZ_CHECK(e == E_OK || report.text[0] != '\0');
     buf_release(&text);
     config_free(config);

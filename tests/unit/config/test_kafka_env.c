@@ -18,7 +18,7 @@ static enum err load(const char *variables, struct config **config_out, struct r
         envp[i] = strsep(&rest, " ");
     *config_out = config_new();
     e = config_set_kafka_env(*config_out, envp, report);
-    return e == E_OK ? config_complete_as_kafka(*config_out, report) : e;
+    return e == E_OK ? config_complete_as_kafka(*config_out, envp, report) : e;
 }
 
 static struct config *loaded(const char *variables)
@@ -110,6 +110,8 @@ static void protection_is_never_dropped(void **state)
 static void listeners_follow_what_is_advertised(void **state)
 {
     gives("", CONFIG_LISTENERS, "PLAINTEXT://:9092");
+    gives("KAFKA_CFG_ADVERTISED_LISTENERS=PLAINTEXT://localhost:29092", CONFIG_LISTENERS,
+          "PLAINTEXT://:9092");
     gives("KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://kafka:29092,HOST://[::1]:9092 "
           "KAFKA_LISTENER_SECURITY_PROTOCOL_MAP=HOST:PLAINTEXT",
           CONFIG_LISTENERS, "PLAINTEXT://:29092,HOST://:9092");
