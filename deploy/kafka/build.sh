@@ -38,7 +38,7 @@ install -D -t "$image$ours" "$here"/{launch,health,storage,tools}.sh
 install -m 644 -t "$image$ours" "$here"/{security,options}.sh
 link "$ours/health.sh" /usr/bin/dlog-health
 link "$ours/tools.sh" /usr/bin/cub
-for name in topics console-producer console-consumer consumer-groups configs broker-api-versions cluster metadata-quorum; do
+for name in topics console-producer console-consumer consumer-groups configs acls broker-api-versions cluster metadata-quorum; do
     link "$ours/tools.sh" "/opt/kafka/bin/kafka-$name.sh" "/usr/bin/kafka-$name"
 done
 link "$ours/storage.sh" /opt/kafka/bin/kafka-storage.sh /usr/bin/kafka-storage

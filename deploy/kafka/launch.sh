@@ -13,13 +13,23 @@ fail() {
     exit 2
 }
 
-# setting_export NAME=VALUE: as the variable that stands for it, of the kind that wins
-setting_export() {
+# variable_of NAME=VALUE: the name of the setting as a variable, without its prefix
+variable_of() {
     local name=${1%%=*}
     name=${name//_/__}
     name=${name//-/___}
     name=${name//./_}
-    export "KAFKA_CFG_${name^^}=${1#*=}"
+    echo "${name^^}"
+}
+
+# setting_export NAME=VALUE: in place of what the environment says
+setting_export() { export "KAFKA_CFG_$(variable_of "$1")=${1#*=}"; }
+
+# setting_default NAME=VALUE: unless the environment says something
+setting_default() {
+    local name
+    name=KAFKA_$(variable_of "$1")
+    [[ -n ${!name-} ]] || export "$name=${1#*=}"
 }
 
 file=
@@ -44,12 +54,11 @@ if grep -qE '^([^ ]+ ){4}/bitnami(/kafka(/data)?)? ' /proc/self/mountinfo; then
 fi
 
 # What kafka-storage format was told.
-scram_users=()
 if [[ -e ${TMPDIR:-/tmp}/dlog-format ]]; then
     while IFS='=' read -r name value; do
         case $name in
         cluster-id) export CLUSTER_ID=${CLUSTER_ID:-$value} ;;
-        add-scram) scram_users+=("$value") ;;
+        add-scram) first_users+="$value;" ;;
         initial-controllers) KAFKA_INITIAL_CONTROLLERS=$value ;;
         esac
     done <"${TMPDIR:-/tmp}/dlog-format"

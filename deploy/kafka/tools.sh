@@ -210,14 +210,34 @@ settings_split() {
     [[ -z $rest ]] || fail "--add-config wants name=value,name=[a,b]"
 }
 
+# dlog gives a user one password for all mechanisms.
+configs_user() {
+    local entry names password='' verb=add
+    ! has describe || exec "${client[@]}" user list
+    need alter
+    need entity-name
+    settings_split "${option[add-config]-}"
+    ((${#found[@]})) || fail "of a user this stand-in only sets the password"
+    for entry in "${found[@]}"; do
+        [[ $entry =~ ^SCRAM-SHA-(256|512)=(iterations=[0-9]+,)?password=([^,]+)(,iterations=[0-9]+)?$ &&
+            ${password:=${BASH_REMATCH[3]}} == "${BASH_REMATCH[3]}" ]] || fail "of a user this stand-in only sets one password"
+    done
+    names=$(first_column user list)
+    ! grep -qxF -- "$1" <<<"$names" || verb=password
+    exec "${client[@]}" user "$verb" "$1" <<<"$password"
+}
+
 kafka-configs() {
     local type name words=() unset=()
-    options_read "alter describe all entity-default" "$CONNECT entity-type entity-name topic broker add-config delete-config" "$@"
+    options_read "alter describe all entity-default" \
+        "$CONNECT zookeeper entity-type entity-name topic broker add-config delete-config" "$@"
+    ! has zookeeper || given+=(bootstrap-server=localhost:9092) # as Testcontainers for Node.js adds its user
     connect
     type=${option[entity-type]-} name=${option[entity-name]-}
+    [[ $type != users ]] || configs_user "$name"
     ! has topic || type=topics name=${option[topic]}
     ! has broker || type=brokers name=${option[broker]}
-    [[ $type == @(topics|brokers|groups) ]] || fail "this stand-in has the entity types topics, brokers and groups"
+    [[ $type == @(topics|brokers|groups) ]] || fail "this stand-in has the entity types topics, brokers, groups and users"
     if has describe; then
         ! has all || words+=(--all)
         exec "${client[@]}" config describe "${type%s}" ${name:+"$name"} "${words[@]}"
@@ -227,6 +247,39 @@ kafka-configs() {
     settings_split "${option[add-config]-}"
     IFS=, read -ra unset <<<"${option[delete-config]-}"
     exec "${client[@]}" config alter "${type%s}" ${name:+"$name"} "${found[@]/#/--set=}" "${unset[@]/#/--unset=}"
+}
+
+kafka-acls() {
+    local name kind verb words=() more
+    options_read "add remove list force cluster producer consumer" "$CONNECT allow-principal deny-principal allow-host deny-host \
+        operation topic group transactional-id resource-pattern-type" "$@"
+    connect
+    for name in topic group transactional-id; do
+        values $name
+        words+=("${found[@]/#/--$name=}")
+    done
+    values operation
+    for name in "${found[@]}"; do # DescribeConfigs is describe-configs
+        words+=("--operation=$(sed -E 's/([a-z])_?(configs|action|write)$/\1-\2/' <<<"${name,,}")")
+    done
+    for name in cluster producer consumer; do ! has $name || words+=("--$name"); done
+    ! has list || exec "${client[@]}" acl list "${words[@]}"
+    name=${option[resource-pattern-type]:-literal}
+    case ${name,,} in
+    literal) ;;
+    prefixed) words+=(--prefix) ;;
+    *) fail "this stand-in has the pattern types literal and prefixed" ;;
+    esac
+    has operation || has producer || has consumer || words+=(--operation=all)
+    if has remove; then verb=remove; else need add && verb=add; fi
+    has deny-principal || need allow-principal
+    for kind in deny allow; do
+        values $kind-host
+        more=("${found[@]/#/--host=}")
+        [[ $kind == allow ]] || more+=(--deny)
+        values $kind-principal
+        ((${#found[@]} == 0)) || "${client[@]}" acl "$verb" "${found[@]#User:}" "${words[@]}" "${more[@]}"
+    done
 }
 
 # The next four are mostly run for their exit code: does the broker answer?

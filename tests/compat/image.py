@@ -86,6 +86,9 @@ def cluster(engine, clients):
         one.execute("cub", "kafka-ready", "-b", "kafka-2:19092", "2", "100")
         clients.use(39092)
         neighbour_reads(engine, "kafka-1:19092")
+        with engine.run("stranger", env={"CLUSTER_ID": "another", "KAFKA_PROCESS_ROLES": "broker",
+                                         "KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS": "controller-1:9093"}) as stranger:
+            assert stranger.process.wait(container.WAIT_S) == 1 and "leads to cluster" in stranger.logs(), stranger.logs()
 
 def locked_down(engine, clients):
     """As a service of a CI job, with no address set; as in OpenShift, with a user that the image does not know."""
@@ -151,7 +154,8 @@ def points_run(points, image, folder, java, starts, word):
     engine = container.Engine(image, folder)
     with contextlib.closing(Clients(java)) as clients:
         for name, *call in [
-                *((name, module, engine, clients, start) for name, start in starts.items()),
+                *((name, image_secure.node_module if start["name"] == "SASL" else module, engine, clients, start)
+                  for name, start in starts.items()),
                 *((f"compose file for {name}", compose, engine, clients, *rest) for name, rest in image_compose.SINGLE.items()),
                 ("compose file for a cluster of apache/kafka", cluster, engine, clients),
                 ("any user, a read-only root, a volume that stays", locked_down, engine, clients),

@@ -68,9 +68,12 @@ def quarkus():
                 "interbroker.listener.name": "BROKER", "controller.listener.names": "CONTROLLER",
                 "listener.security.protocol.map": "BROKER:PLAINTEXT,CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT",
                 "early.start.listeners": "BROKER,CONTROLLER,PLAINTEXT"}
-    return [shared, {"name": "kafka-native", "env": {}, "port": 9092, "path": "/work/run.sh", "ready": ".*Kafka broker started.*",
-                     "command": ["sh", "-c", "until [ -x /work/run.sh ]; do sleep 0.1; done; /work/run.sh"], "is_echoed": True,
-                     "script": "#!/bin/bash\n/work/kafka " + " ".join(f"-Dkafka.{n}={v}" for n, v in settings.items())}]
+    def native(name, given):
+        return {"name": name, "env": {}, "port": 9092, "path": "/work/run.sh", "ready": ".*Kafka broker started.*",
+                "command": ["sh", "-c", "until [ -x /work/run.sh ]; do sleep 0.1; done; /work/run.sh"], "is_echoed": True,
+                "script": "#!/bin/bash\n/work/kafka " + " ".join(f"-Dkafka.{key}={value}" for key, value in given.items())}
+    return [shared, native("kafka-native", {"advertised.listeners": f"PLAINTEXT://localhost:{PORT}"}),
+            native("kafka-native on a shared network", settings)]
 
 MODULES = {"Testcontainers for Java": java, "Testcontainers for Go": go, "Testcontainers for Python": python,
            "Testcontainers for Node.js": node, "Quarkus": quarkus}

@@ -44,4 +44,7 @@ async function print(name, kafka) {
 (async () => {
   await print("KRaft", new KafkaContainer("dlog-kafka:8.0.0"));
   await print("ZooKeeper", new KafkaContainer("dlog-kafka:7.2.2"));
+  await print("SASL", new KafkaContainer("dlog-kafka:8.0.0").withSaslSslListener({
+    port: 9096, keystore: { passphrase: "a b" }, sasl: { mechanism: "SCRAM-SHA-512", user: { name: "ann", password: "pencil" } },
+  }));
 })();
