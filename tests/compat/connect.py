@@ -16,16 +16,17 @@ WAIT_S = 120
 STRINGS = "org.apache.kafka.connect.storage.StringConverter"
 
 class Worker(node.Started):
-    """A Java program with one file of settings."""
-    def __init__(self, folder, name, settings):
+    """A Java program with a file for each set of settings."""
+    def __init__(self, folder, name, *sets):
         self.folder, self.name, self.process = folder, name, None
-        self.path = os.path.join(folder, "worker.properties")
-        with open(self.path, "w") as file:
-            file.writelines(f"{key}={value}\n" for key, value in settings.items())
+        self.paths = [os.path.join(folder, f"worker-{i}.properties") for i in range(len(sets))]
+        for path, settings in zip(self.paths, sets):
+            with open(path, "w") as file:
+                file.writelines(f"{key}={value}\n" for key, value in settings.items())
 
     def start(self):
         with open(os.path.join(self.folder, "output"), "ab") as output:
-            self.process = subprocess.Popen(oracle.java(self.folder, self.name, self.path), cwd=self.folder, stdout=output,
+            self.process = subprocess.Popen(oracle.java(self.folder, self.name, *self.paths), cwd=self.folder, stdout=output,
                                             stderr=output, stdin=subprocess.DEVNULL)
 
     def wait(self, what, condition):

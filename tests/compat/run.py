@@ -5,7 +5,7 @@
                         [--full] [--json FILE] [--set name=value]...
 
 Without names: all clients and the parts that are no clients: files, directory, tools, exactly_once,
-connect, image, manifests and suites, each a file beside this one; "debian" and "registry" name the two kinds. With --dlogd each client
+connect, image, manifests, migrate, platforms and suites, each a file beside this one; "debian" and "registry" name the two kinds. With --dlogd each client
 gets a node of its own in a fresh folder; --oracle is an Apache Kafka broker instead, against
 which every point has to pass too. For each compression type that a client knows it writes
 records (keys, headers, timestamps, null and empty values), reads them back by assignment, and
@@ -31,7 +31,7 @@ from typing import Callable
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.dirname(HERE))
-from compat import cache, connect, directory, exactly_once, files, groups, image, manifests, oracle, records, suites, tools # noqa: E402
+from compat import cache, connect, directory, exactly_once, files, groups, image, manifests, migrate, oracle, platforms, records, suites, tools # noqa: E402
 from lib import message, node, tap, wire                 # noqa: E402
 from lib.folder import temporary      # noqa: E402
 
@@ -172,7 +172,7 @@ CLIENTS = [
     Client("grpc-java", "registry", grpc_java_setup, door="grpc", idempotent=False),
 ]
 PARTS = {"files": files, "directory": directory, "tools": tools, "exactly_once": exactly_once, "connect": connect,
-         "image": image, "manifests": manifests, "suites": suites}
+         "image": image, "manifests": manifests, "migrate": migrate, "platforms": platforms, "suites": suites}
 READER = CLIENTS[1]     # reads what clients wrote that cannot read by assignment
 
 def command_run(command, name, *args, env=None):
