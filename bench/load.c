@@ -3,7 +3,7 @@
  *
  *     load --port P --kind KIND [--connections N] [--depth D] [--requests N] [--seconds S]
  *          [--batch BYTES] [--record BYTES] [--topic NAME] [--partitions N] [--acks N]
- *          [--file-size BYTES] [--idle]
+ *          [--file-size BYTES] [--idle] [--tls]
  *
  * KIND: raw-produce raw-fetch raw-echo produce fetch api-versions metadata offset-commit. Stops
  * after
@@ -13,6 +13,7 @@
  * the partition.
  */
 #include <errno.h>
+#include <fcntl.h>
 #include <getopt.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -27,6 +28,7 @@
 #include <unistd.h>
 
 #include "load_frames.h"
+#include "stream.h"
 
 enum {
     CONNS_MAX = 16384,
@@ -41,7 +43,7 @@ struct flight {
 };
 
 struct peer {
-    int fd;
+    struct stream stream;
     int32_t partition;
     struct buf request; /* reused as long as its position does not change */
     int64_t pos;
@@ -58,6 +60,7 @@ struct peer {
 struct load {
     struct load_plan plan;
     struct sockaddr_in to;
+    SSL_CTX *tls; /* NULL: plain */
     int epoll;
     size_t connections;
     size_t depth;
@@ -93,36 +96,50 @@ static int64_t now_ns(void)
     return (int64_t)t.tv_sec * 1000000000 + t.tv_nsec;
 }
 
-static int dial(const struct load *load)
+static struct stream dial(const struct load *load)
 {
+    struct stream stream;
     int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
     int on = 1;
 
     if (fd < 0 || connect(fd, (const struct sockaddr *)&load->to, sizeof(load->to)) != 0)
         die("connect");
     setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
-    return fd;
+    stream = stream_open(fd, load->tls, false);
+    if (stream.ssl != NULL && SSL_do_handshake(stream.ssl) != 1)
+        die("handshake");
+    return stream;
 }
 
-/* One request and its answer, blocking: for what comes before the load. */
-static size_t ask(int fd, const struct buf *request, uint8_t *answer, size_t max)
+static void receive_all(struct stream *stream, uint8_t *at, size_t size)
 {
-    uint8_t head[4];
-    size_t size, got = 0;
-
-    if (send(fd, request->at, request->size, MSG_NOSIGNAL) != (ssize_t)request->size ||
-        recv(fd, head, 4, MSG_WAITALL) != 4)
-        die("first request");
-    size = (size_t)head[0] << 24 | (size_t)head[1] << 16 | (size_t)head[2] << 8 | head[3];
-    if (size > max)
-        die("first answer");
-    while (got < size) {
-        ssize_t n = recv(fd, answer + got, size - got, 0);
+    for (size_t got = 0; got < size;) {
+        ssize_t n = stream_receive(stream, at + got, size - got, 0);
 
         if (n <= 0)
             die("first answer");
         got += (size_t)n;
     }
+}
+
+/* One request and its answer, blocking: for what comes before the load. */
+static size_t ask(struct stream *stream, const struct buf *request, uint8_t *answer, size_t max)
+{
+    uint8_t head[4];
+    size_t size;
+
+    for (size_t sent = 0; sent < request->size;) {
+        ssize_t n = stream_send(stream, request->at + sent, request->size - sent, 0);
+
+        if (n <= 0)
+            die("first request");
+        sent += (size_t)n;
+    }
+    receive_all(stream, head, sizeof(head));
+    size = (size_t)head[0] << 24 | (size_t)head[1] << 16 | (size_t)head[2] << 8 | head[3];
+    if (size > max)
+        die("first answer");
+    receive_all(stream, answer, size);
     return size;
 }
 
@@ -132,17 +149,17 @@ static void prepare(struct load *load)
     struct load_answer answer = {.error = -1};
     uint8_t *bytes = malloc(ANSWER_MAX);
     struct buf request;
-    int fd = dial(load);
+    struct stream stream = dial(load);
 
     if (bytes == NULL)
         die("memory");
     buf_init(&request, ANSWER_MAX);
     load_frames_metadata(&load->plan, &request);
-    ask(fd, &request, bytes, ANSWER_MAX);
+    ask(&stream, &request, bytes, ANSWER_MAX);
     if (load->plan.kind == LOAD_OFFSET_COMMIT) {
         buf_clear(&request);
         load_frames_find_coordinator(&request);
-        ask(fd, &request, bytes, ANSWER_MAX);
+        ask(&stream, &request, bytes, ANSWER_MAX);
     }
     for (int32_t p = 0; p < load->plan.partitions; p++) {
         for (int try = 0; try < RETRIES_MAX; try++) {
@@ -150,7 +167,7 @@ static void prepare(struct load *load)
 
             buf_clear(&request);
             load_frames_request(&load->plan, p, 0, &request);
-            size = ask(fd, &request, bytes, ANSWER_MAX);
+            size = ask(&stream, &request, bytes, ANSWER_MAX);
             if (load_frames_answer(&load->plan, 0, bytes, size, &answer) && answer.error == 0)
                 break;
             usleep(20000);
@@ -162,7 +179,7 @@ static void prepare(struct load *load)
     }
     buf_release(&request);
     free(bytes);
-    close(fd);
+    stream_close(&stream);
 }
 
 static void update_interest(const struct load *load, struct peer *peer, bool is_blocked)
@@ -172,7 +189,7 @@ static void update_interest(const struct load *load, struct peer *peer, bool is_
     if (peer->is_blocked == is_blocked)
         return;
     peer->is_blocked = is_blocked;
-    if (epoll_ctl(load->epoll, EPOLL_CTL_MOD, peer->fd, &event) != 0)
+    if (epoll_ctl(load->epoll, EPOLL_CTL_MOD, peer->stream.fd, &event) != 0)
         die("epoll_ctl");
 }
 
@@ -195,10 +212,11 @@ static void pump(struct load *load, struct peer *peer)
             peer->count++;
             load->started++;
         }
-        n = send(peer->fd, peer->request.at + peer->sent, peer->request.size - peer->sent,
-                 MSG_NOSIGNAL | MSG_DONTWAIT);
+        n = stream_send(&peer->stream, peer->request.at + peer->sent,
+                        peer->request.size - peer->sent, MSG_DONTWAIT);
         if (n < 0 && errno == EAGAIN) {
-            if (peer->sent == 0) { /* not begun: take it back */
+            if (peer->sent ==
+                0) { /* take it back; TLS may have begun, and gets the same bytes again */
                 peer->count--;
                 load->started--;
             }
@@ -243,8 +261,8 @@ static void take_answer(struct load *load, struct peer *peer, const uint8_t *at,
 
 static void receive(struct load *load, struct peer *peer)
 {
-    ssize_t n =
-        recv(peer->fd, peer->in + peer->in_size, peer->in_capacity - peer->in_size, MSG_DONTWAIT);
+    ssize_t n = stream_receive(&peer->stream, peer->in + peer->in_size,
+                               peer->in_capacity - peer->in_size, MSG_DONTWAIT);
     size_t done = 0;
 
     if (n < 0 && errno == EAGAIN)
@@ -278,7 +296,7 @@ static void open_peers(struct load *load)
         struct peer *peer = &load->peers[i];
         struct epoll_event event = {.events = EPOLLIN, .data.ptr = peer};
 
-        peer->fd = dial(load);
+        peer->stream = dial(load);
         peer->partition = (int32_t)i % load->plan.partitions;
         buf_init(&peer->request, ANSWER_MAX);
         make_request(load, peer);
@@ -286,7 +304,8 @@ static void open_peers(struct load *load)
             continue;
         peer->in_capacity = load->plan.batch_size + (1 << 20);
         peer->in = malloc(peer->in_capacity);
-        if (peer->in == NULL || epoll_ctl(load->epoll, EPOLL_CTL_ADD, peer->fd, &event) != 0)
+        if (peer->in == NULL || fcntl(peer->stream.fd, F_SETFL, O_NONBLOCK) != 0 ||
+            epoll_ctl(load->epoll, EPOLL_CTL_ADD, peer->stream.fd, &event) != 0)
             die("peer");
     }
 }
@@ -298,7 +317,7 @@ static void stay_idle(struct load *load)
     char byte;
 
     for (size_t i = 0; i < load->connections; i++)
-        ask(load->peers[i].fd, &load->peers[i].request, answer, sizeof(answer));
+        ask(&load->peers[i].stream, &load->peers[i].request, answer, sizeof(answer));
     printf("{\"connections\": %zu}\n", load->connections);
     fflush(stdout);
     while (read(STDIN_FILENO, &byte, 1) > 0)
@@ -389,6 +408,7 @@ static const struct option OPTIONS[] = {{"port", required_argument, NULL, 'p'},
                                         {"acks", required_argument, NULL, 'a'},
                                         {"file-size", required_argument, NULL, 'f'},
                                         {"idle", no_argument, NULL, 'i'},
+                                        {"tls", no_argument, NULL, 'T'},
                                         {NULL, 0, NULL, 0}};
 
 static void set_option(struct load *load, int option, const char *value)
@@ -431,6 +451,9 @@ static void set_option(struct load *load, int option, const char *value)
         return;
     case 'f':
         load->file_size = (int64_t)number(value, 1, INT64_MAX);
+        return;
+    case 'T':
+        load->tls = stream_context(NULL);
         return;
     case 'i':
         load->is_idle = true;

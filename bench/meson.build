@@ -1,10 +1,11 @@
 # Programs only; bench/run.py runs them against dlogd (make bench).
-executable('speed_of_light', 'speed_of_light.c', include_directories: src_include,
-  dependencies: module_deps['base'])
+executable('speed_of_light', 'speed_of_light.c', 'stream.c', include_directories: src_include,
+  dependencies: [module_deps['base'], external['tls']])
+executable('storm', 'storm.c', 'stream.c', dependencies: external['tls'])
 executable('file_sync', 'file_sync.c')
 if 'record' in module_deps
-  executable('load', 'load.c', 'load_frames.c', include_directories: src_include,
-    dependencies: [module_deps['base'], module_deps['record']])
+  executable('load', 'load.c', 'load_frames.c', 'stream.c', include_directories: src_include,
+    dependencies: [module_deps['base'], module_deps['record'], external['tls']])
 endif
 if 'storage' in module_deps
   executable('many_logs', 'many_logs.c', include_directories: src_include,

@@ -34,6 +34,9 @@ ROWS = {
     "fetch-1m": ("fetch", 1, 1, 1 << 20, 100, 1, "os"),
     "fetch-64k": ("fetch", 4, 1, 64 << 10, 100, 1, "os"),
 }
+# The same rows with TLS on both sides.
+ROWS.update({f"tls-{name}": ROWS[name] for name in ("durable-16k", "produce-16k", "produce-64k", "fetch-1m", "fetch-64k")})
+STORM = 2000                # handshakes
 
 # Durable, through librdkafka, against bench/file_sync: (record bytes, partitions).
 CLIENT_ROWS = {
@@ -117,9 +120,13 @@ class Server:
 
 class Dlogd(Server):
     def __init__(self, build, folder, durability="os", wrapper=(), settings=(), core=None,
-                 keep=False, program="dlogd"):
+                 keep=False, program="dlogd", pem=None):
         super().__init__(folder, keep)
         self.port = port_free()
+        self.tls_port = port_free()
+        if pem:
+            settings = [*settings, f"ssl.keystore.location={pem}",
+                        f"listeners=PLAINTEXT://127.0.0.1:{self.port},SSL://127.0.0.1:{self.tls_port}"]
         self.log = open(folder + ".log", "w")
         sets = [f"listeners=PLAINTEXT://127.0.0.1:{self.port}", f"log.dirs={folder}",
                 "http.listeners=", f"log.durability={durability}", *settings]
@@ -140,12 +147,12 @@ class Dlogd(Server):
 
 
 class Light(Server):
-    def __init__(self, build, folder, *args, core=None):
+    def __init__(self, build, folder, *args, core=None, pem=None):
         super().__init__(folder)
         os.makedirs(folder, exist_ok=True)
-        self.process = subprocess.Popen([f"{build}/bench/speed_of_light", *args],
+        self.process = subprocess.Popen([f"{build}/bench/speed_of_light", *(["--tls", pem] if pem else []), *args],
                                         stdout=subprocess.PIPE, text=True, preexec_fn=pin(core))
-        self.port = int(self.process.stdout.readline())
+        self.port = self.tls_port = int(self.process.stdout.readline())
 
 
 def run_json(args, core=None):
@@ -156,9 +163,9 @@ def run_json(args, core=None):
     return json.loads(done.stdout)
 
 
-def load(build, port, kind, core=None, **options):
+def load(build, port, kind, core=None, tls=False, **options):
     args = [f"{build}/bench/load", "--port", str(port), "--kind", kind,
-            "--seconds", str(RUN_SECONDS_MAX)]
+            "--seconds", str(RUN_SECONDS_MAX), *(["--tls"] if tls else [])]
     for name, value in options.items():
         args += ["--" + name.replace("_", "-"), str(value)]
     result = run_json(args, core)
@@ -210,30 +217,38 @@ class Bench:
             return None, None
         return (CORES[0], CORES[1]) if pair % 2 == 0 else (CORES[1], CORES[0])
 
-    def produce(self, row, is_dlogd, pair):
+    def pem(self):
+        """A key on the curve P-256 and its certificate."""
+        path = f"{self.root}/tls.pem"
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
+                        "-subj", "/CN=localhost", "-keyout", path, "-out", path], check=True, capture_output=True)
+        return path
+
+    def produce(self, row, is_dlogd, pair, pem):
         durability = row[6]
         # Several dirty logs are synced by a pool: that must not be locked into one core.
         server_core, core = (None, None) if row[5] > 1 else self.cores(pair)
         if is_dlogd:
             server = Dlogd(self.build, self.folder(), durability, core=server_core,
-                           settings=[f"num.partitions={row[5]}"])
+                           settings=[f"num.partitions={row[5]}"], pem=pem)
         else:
             folder = self.folder()
             server = Light(self.build, folder, "produce", folder + "/log",
-                           *(["--sync"] if durability == "always" else []), core=server_core)
+                           *(["--sync"] if durability == "always" else []), core=server_core, pem=pem)
         with server:
             kind = "produce" if is_dlogd else "raw-produce"
-            load(self.build, server.port, kind, core, **{**self.shape(row), "requests": 200})
-            return with_cpu(server, lambda: load(self.build, server.port, kind, core,
+            port = server.tls_port if pem else server.port
+            load(self.build, port, kind, core, pem, **{**self.shape(row), "requests": 200})
+            return with_cpu(server, lambda: load(self.build, port, kind, core, pem,
                                                  **self.shape(row), **self.size(row)))
 
-    def fetch_pairs(self, row):
+    def fetch_pairs(self, row, pem):
         """Both serve the very same file, a segment that dlogd wrote, from the page cache."""
-        with Dlogd(self.build, self.folder(), "os") as dlogd:
+        with Dlogd(self.build, self.folder(), "os", pem=pem) as dlogd:
             load(self.build, dlogd.port, "produce", connections=4, depth=4, batch=64 << 10,
                  requests=self.args.mb * 1_000_000 // (64 << 10) // 2)
             segment = f"{dlogd.folder}/bench-0/{0:020d}.log"
-            with Light(self.build, self.folder(), "fetch", segment) as light:
+            with Light(self.build, self.folder(), "fetch", segment, pem=pem) as light:
                 options = {**self.shape(row), **self.size(row)}
                 options["requests"] *= 4
                 size = os.path.getsize(segment)
@@ -244,10 +259,10 @@ class Bench:
                     if server_core is not None:
                         for task in os.listdir(f"/proc/{server.process.pid}/task"):
                             os.sched_setaffinity(int(task), {server_core})
+                    port = server.tls_port if pem else server.port
                     if is_dlogd:
-                        return with_cpu(dlogd, lambda: load(self.build, dlogd.port, "fetch", core,
-                                                            **options))
-                    return with_cpu(light, lambda: load(self.build, light.port, "raw-fetch", core,
+                        return with_cpu(dlogd, lambda: load(self.build, port, "fetch", core, pem, **options))
+                    return with_cpu(light, lambda: load(self.build, port, "raw-fetch", core, pem,
                                                         file_size=size, **options))
                 yield one
 
@@ -280,10 +295,11 @@ class Bench:
 
     def throughput(self, name):
         row = ROWS[name]
+        pem = self.pem() if name.startswith("tls-") else None
         if row[0] == "produce":
-            self.pairs(name, lambda is_dlogd, pair: self.produce(row, is_dlogd, pair))
+            self.pairs(name, lambda is_dlogd, pair: self.produce(row, is_dlogd, pair, pem))
         else:
-            for one in self.fetch_pairs(row):
+            for one in self.fetch_pairs(row, pem):
                 self.pairs(name, one)
 
     def note(self, name, text, **values):
@@ -393,6 +409,28 @@ class Bench:
         self.note("idle", f"{count} connections: {after:.1f} MB, "
                   f"{(after - before) * 1024 / count:.2f} KB each, {cpu * 1000 / 2:.0f} ms CPU a second",
                   connections=count, mb=after, kb_each=(after - before) * 1024 / count)
+
+    def storm(self):
+        """The 99th percentile of a client with one request in flight: alone, and while others shake hands."""
+        resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
+        for durability in "always", "os":
+            runs = []
+            for pair in self.rounds():
+                server_core, core = self.cores(pair)
+                with Dlogd(self.build, self.folder(), durability, pem=self.pem(), core=server_core) as d:
+                    def client(seconds):
+                        return load(self.build, d.tls_port, "produce", core, True, batch=170, requests=10 ** 9, seconds=seconds)
+                    usual = client(1)
+                    # The storm gets only the time that nobody else wants: its clients would have machines of their own.
+                    with subprocess.Popen(["chrt", "--idle", "0", f"{self.build}/bench/storm", str(d.tls_port), str(STORM)],
+                                          stdout=subprocess.PIPE, preexec_fn=pin(core)) as storm:
+                        during = client(1)
+                        took = json.loads(storm.stdout.read())["seconds"]
+                runs.append({"ratio": during["p99_us"] / usual["p99_us"], "usual_us": usual["p99_us"],
+                             "during_us": during["p99_us"], "seconds": took})
+            row = {key: statistics.median(run[key] for run in runs[1:]) for key in runs[0]}
+            self.note(f"storm, log.durability={durability}", f"{STORM} handshakes in {row['seconds']:.1f} s; 99th percentile of a producer "
+                      f"{row['during_us']:.0f} us, usually {row['usual_us']:.0f} us: {row['ratio']:.1f} times", **row)
 
     def groups(self):
         """What bench/groups and bench/rdkafka_group print, and durable commits."""
@@ -521,7 +559,7 @@ class Bench:
 
     def run(self):
         names = self.args.only.split(",") if self.args.only else None
-        extra = {"start": self.start, "memory": self.memory, "idle": self.idle, "groups": self.groups,
+        extra = {"start": self.start, "memory": self.memory, "idle": self.idle, "storm": self.storm, "groups": self.groups,
                  "transactions": self.transactions, "grpc": self.grpc, "instructions": self.instructions,
                  "metering": self.metering, "syscalls": self.syscalls}
         for name in names or []:

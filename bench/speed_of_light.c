@@ -7,6 +7,8 @@
  *     speed_of_light fetch FILE
  *     speed_of_light echo
  *
+ * With --tls PEM in front, a file with a key and its certificate, it speaks TLS.
+ *
  * Prints the port that it listens on (loopback only) and serves until killed.
  *
  * produce: a frame is length:u32 and that many bytes; checks (CRC-32C) and
@@ -33,6 +35,7 @@
 #include <unistd.h>
 
 #include "base/crc32c.h"
+#include "stream.h"
 
 enum {
     CONNS_MAX = 4096,
@@ -44,7 +47,7 @@ enum {
 enum mode { PRODUCE, FETCH, ECHO };
 
 struct peer {
-    int fd;
+    struct stream stream;
     uint8_t *in;
     size_t in_size;
     uint8_t *out;
@@ -54,6 +57,7 @@ struct peer {
 
 struct server {
     enum mode mode;
+    SSL_CTX *tls; /* NULL: plain */
     bool is_syncing;
     bool is_dirty;
     int file;
@@ -73,8 +77,8 @@ static _Noreturn void die(const char *what)
 
 static void drop(struct server *s, struct peer *peer)
 {
-    s->peers[peer->fd] = NULL;
-    close(peer->fd);
+    s->peers[peer->stream.fd] = NULL;
+    stream_close(&peer->stream);
     free(peer->in);
     free(peer->out);
     free(peer);
@@ -91,19 +95,38 @@ static void wait_writable(int fd)
     close(epoll);
 }
 
-static bool send_all(int fd, const uint8_t *at, size_t size, int flags)
+static bool send_all(struct stream *stream, const uint8_t *at, size_t size, int flags)
 {
     while (size > 0) {
-        ssize_t n = send(fd, at, size, MSG_NOSIGNAL | flags);
+        ssize_t n = stream_send(stream, at, size, flags);
 
         if (n < 0 && errno == EAGAIN) {
-            wait_writable(fd);
+            wait_writable(stream->fd);
             continue;
         }
         if (n <= 0)
             return false;
         at += n;
         size -= (size_t)n;
+    }
+    return true;
+}
+
+/* TLS needs the bytes in memory: in pieces that the processor's cache holds. */
+static bool serve_copy(struct server *s, struct peer *peer, off_t from, size_t left)
+{
+    uint32_t length = htobe32((uint32_t)left);
+    size_t head = sizeof(length);
+
+    memcpy(peer->out, &length, head);
+    for (; left > 0; head = 0) {
+        size_t size = left < (64 << 10) ? left : 64 << 10;
+
+        if (pread(s->file, peer->out + head, size, from) != (ssize_t)size ||
+            !send_all(&peer->stream, peer->out, head + size, 0))
+            return false;
+        from += (off_t)size;
+        left -= size;
     }
     return true;
 }
@@ -120,13 +143,15 @@ static bool serve_range(struct server *s, struct peer *peer, const uint8_t *requ
     length = size; /* already big-endian */
     from = (off_t)be64toh(pos);
     left = be32toh(size);
-    if (!send_all(peer->fd, (uint8_t *)&length, 4, MSG_MORE))
+    if (s->tls != NULL)
+        return serve_copy(s, peer, from, left);
+    if (!send_all(&peer->stream, (uint8_t *)&length, 4, MSG_MORE))
         return false;
     while (left > 0) {
-        ssize_t n = sendfile(peer->fd, s->file, &from, left);
+        ssize_t n = sendfile(peer->stream.fd, s->file, &from, left);
 
         if (n < 0 && errno == EAGAIN) {
-            wait_writable(peer->fd);
+            wait_writable(peer->stream.fd);
             continue;
         }
         if (n <= 0)
@@ -144,7 +169,7 @@ static bool serve_frame(struct server *s, struct peer *peer, const uint8_t *at, 
     if (s->mode == FETCH)
         return size == 12 && serve_range(s, peer, at);
     if (s->mode == ECHO)
-        return send_all(peer->fd, at - 4, size + 4, 0);
+        return send_all(&peer->stream, at - 4, size + 4, 0);
     s->crc ^= crc32c_of(at, size);
     if (pwrite(s->file, at, size, s->end) != (ssize_t)size)
         die("write");
@@ -164,7 +189,7 @@ static bool serve_frame(struct server *s, struct peer *peer, const uint8_t *at, 
 /* False: it has gone. */
 static bool serve_input(struct server *s, struct peer *peer)
 {
-    ssize_t n = recv(peer->fd, peer->in + peer->in_size, IN_SIZE - peer->in_size, 0);
+    ssize_t n = stream_receive(&peer->stream, peer->in + peer->in_size, IN_SIZE - peer->in_size, 0);
     size_t done = 0;
 
     if (n < 0 && errno == EAGAIN)
@@ -199,15 +224,17 @@ static void accept_one(struct server *s, int listener)
 
     if (peer == NULL)
         die("memory");
-    peer->fd = accept4(listener, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
+    peer->stream =
+        stream_open(accept4(listener, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC), s->tls, true);
     peer->in = malloc(IN_SIZE);
     peer->out = malloc(OUT_SIZE);
-    if (peer->fd < 0 || peer->fd >= CONNS_MAX || peer->in == NULL || peer->out == NULL)
+    if (peer->stream.fd < 0 || peer->stream.fd >= CONNS_MAX || peer->in == NULL ||
+        peer->out == NULL)
         die("accept");
-    s->peers[peer->fd] = peer;
-    event.data.fd = peer->fd;
-    setsockopt(peer->fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
-    if (epoll_ctl(s->epoll, EPOLL_CTL_ADD, peer->fd, &event) != 0)
+    s->peers[peer->stream.fd] = peer;
+    event.data.fd = peer->stream.fd;
+    setsockopt(peer->stream.fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
+    if (epoll_ctl(s->epoll, EPOLL_CTL_ADD, peer->stream.fd, &event) != 0)
         die("epoll_ctl");
 }
 
@@ -219,8 +246,8 @@ static void end_turn(struct server *s)
     for (size_t i = 0; i < s->turn_count; i++) {
         struct peer *peer = s->turn[i];
 
-        if (!send_all(peer->fd, peer->out, peer->out_size, 0))
-            shutdown(peer->fd, SHUT_RDWR);
+        if (!send_all(&peer->stream, peer->out, peer->out_size, 0))
+            shutdown(peer->stream.fd, SHUT_RDWR);
         peer->out_size = 0;
         peer->has_out = false;
     }
@@ -269,6 +296,11 @@ int main(int count, char **args)
 {
     static struct server server;
 
+    if (count >= 3 && strcmp(args[1], "--tls") == 0) {
+        server.tls = stream_context(args[2]);
+        count -= 2;
+        args += 2;
+    }
     if (count >= 3 && strcmp(args[1], "produce") == 0) {
         server.mode = PRODUCE;
         server.is_syncing = count > 3 && strcmp(args[3], "--sync") == 0;
