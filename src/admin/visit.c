@@ -36,7 +36,7 @@ static void judge(struct admin_visit *v, const char *principal)
 {
     if (principal == NULL)
         v->status = HTTP_UNAUTHORIZED;
-    else if (broker_may_read_metrics(v->broker, v->login.shard, principal, v->peer))
+    else if (broker_may_watch(v->broker, v->login.shard, principal, v->peer, "/metrics"))
         v->status = HTTP_OK;
     else
         v->status = HTTP_FORBIDDEN;

@@ -3,6 +3,7 @@
 #include "wire/api.h"
 #include "wire/describe_cluster.h"
 #include "wire/describe_quorum.h"
+#include "wire/error.h"
 #include "wire/metadata.h"
 
 /* The service Cluster. */
@@ -204,6 +205,11 @@ void api_get_node_health(struct grpc_call *call, struct slice message)
         .reason = slice_of_text(why),
     };
 
+    if (!broker_may_watch(broker, api_shard_of(call)->index, grpc_call_principal(call),
+                          grpc_call_peer(call), "GetNodeHealth")) {
+        api_failed(call, E_OK, WIRE_ERROR_CLUSTER_AUTHORIZATION_FAILED, slice_of(NULL, 0));
+        return;
+    }
     out.disks = api_items(call, (int32_t)broker_disk_count(broker), sizeof(*out.disks));
     if (out.disks == NULL)
         return;

@@ -154,14 +154,14 @@ bool broker_enforces_rights(const struct broker *broker)
     return broker->rules.is_on;
 }
 
-bool broker_may_read_metrics(const struct broker *broker, int shard, const char *principal,
-                             const char *peer)
+bool broker_may_watch(const struct broker *broker, int shard, const char *principal,
+                      const char *peer, const char *api)
 {
     const struct authorise_rules *rules = &broker->rules;
     const struct meta_user user = {.principal = slice_of_text(principal), .host = host_of(peer)};
     const struct audit_denial denial = {.peer = peer,
                                         .principal = principal,
-                                        .api = "/metrics",
+                                        .api = api,
                                         .operation = AUTHORISE_DESCRIBE,
                                         .resource = AUTHORISE_CLUSTER,
                                         .name = slice_of_text(CLUSTER)};

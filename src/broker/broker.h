@@ -103,9 +103,12 @@ void broker_warn_if_open(const struct broker *broker, const struct config_listen
 /* Any thread: is authorizer.class.name set? */
 bool broker_enforces_rights(const struct broker *broker);
 
-/* On the loop of that shard: is that user among metrics.users, or may it describe the cluster? */
-bool broker_may_read_metrics(const struct broker *broker, int shard, const char *principal,
-                             const char *peer);
+/*
+ * On the loop of that shard: may the user see the state of this node? It has to be among
+ * metrics.users, or allowed to describe the cluster. `api` is for the audit.
+ */
+bool broker_may_watch(const struct broker *broker, int shard, const char *principal,
+                      const char *peer, const char *api);
 
 /* ---- for metrics; any thread ---- */
 

@@ -2,11 +2,13 @@
 """Access rights: what the entries of kafka-acls.sh open and shut, for clients that certificates name.
 
     test_rights.py PROGRAM
+
+Which right each request needs is in test_rights_apis.py.
 """
 import sys
 
 from kafka.admin import ACL, ACLFilter, ACLOperation, ACLPermissionType, ACLResourcePatternType, KafkaAdminClient, ResourcePattern, ResourcePatternFilter, ResourceType
-from kafka.protocol import admin as admins, commit, fetch, group, metadata, offset, produce
+from kafka.protocol import admin as admins, fetch, metadata, offset, produce
 from kafka.protocol.types import Array, Schema
 
 from common import Node, Tap, arguments, port_free, require
@@ -15,7 +17,7 @@ from lib.certificates import Authority
 
 TIMEOUT_S = 30
 CLUSTER, TOPIC, GROUP = ResourceType.CLUSTER, ResourceType.TOPIC, ResourceType.GROUP
-TOPIC_REFUSED, GROUP_REFUSED, CLUSTER_REFUSED = 29, 30, 31
+TOPIC_REFUSED = 29
 NAMES = {CLUSTER: "kafka-cluster", TOPIC: "t", GROUP: "g"}
 
 class Lab:
@@ -73,45 +75,9 @@ def topics(lab):
     """Those that ann sees."""
     return [topic[1] for topic in lab.ask("ann", metadata.MetadataRequest[1](None)).topics]
 
-# What a request needs, and what it is told without that. "t" exists, "none" does not.
-NEEDS = {
-    "Produce": (produce.ProduceRequest[3](None, 1, 1000, [("t", [(0, b"")])]), ACLOperation.WRITE, TOPIC, TOPIC_REFUSED),
-    "Fetch": (fetch.FetchRequest[4](-1, 0, 1, 1000, 0, [("t", [(0, 0, 1000)])]), ACLOperation.READ, TOPIC, TOPIC_REFUSED),
-    "ListOffsets": (offset.OffsetRequest[1](-1, [("t", [(0, -1)])]), ACLOperation.DESCRIBE, TOPIC, TOPIC_REFUSED),
-    "Metadata": (metadata.MetadataRequest[1](["t"]), ACLOperation.DESCRIBE, TOPIC, TOPIC_REFUSED),
-    "OffsetFetch": (commit.OffsetFetchRequest[1]("g", [("t", [0])]), ACLOperation.DESCRIBE, GROUP, GROUP_REFUSED),
-    "FindCoordinator": (commit.GroupCoordinatorRequest[0]("g"), ACLOperation.DESCRIBE, GROUP, GROUP_REFUSED),
-    "Heartbeat": (group.HeartbeatRequest[1]("g", 1, "m"), ACLOperation.READ, GROUP, GROUP_REFUSED),
-    "LeaveGroup": (group.LeaveGroupRequest[1]("g", "m"), ACLOperation.READ, GROUP, GROUP_REFUSED),
-    "SyncGroup": (group.SyncGroupRequest[1]("g", 1, "m", []), ACLOperation.READ, GROUP, GROUP_REFUSED),
-    "DescribeGroups": (admins.DescribeGroupsRequest[1](["g"]), ACLOperation.DESCRIBE, GROUP, GROUP_REFUSED),
-    "DeleteGroups": (admins.DeleteGroupsRequest[1](["g"]), ACLOperation.DELETE, GROUP, GROUP_REFUSED),
-    "CreateTopics": (admins.CreateTopicsRequest[3]([("t", 1, 1, [], [])], 1000, True), ACLOperation.CREATE, TOPIC, TOPIC_REFUSED),
-    "DeleteTopics": (admins.DeleteTopicsRequest[3](["t"], 0), ACLOperation.DELETE, TOPIC, TOPIC_REFUSED),
-    "CreatePartitions": (admins.CreatePartitionsRequest[1]([("t", (2, None))], 1000, True), ACLOperation.ALTER, TOPIC, TOPIC_REFUSED),
-    "DescribeConfigs": (admins.DescribeConfigsRequest[1]([(2, "t", None)], False), ACLOperation.DESCRIBE_CONFIGS, TOPIC, TOPIC_REFUSED),
-    "AlterConfigs": (admins.AlterConfigsRequest[1]([(2, "t", [])], True), ACLOperation.ALTER_CONFIGS, TOPIC, TOPIC_REFUSED),
-    "DescribeConfigs of a broker": (admins.DescribeConfigsRequest[1]([(4, "1", None)], False), ACLOperation.DESCRIBE_CONFIGS, CLUSTER, CLUSTER_REFUSED),
-    "DescribeAcls": (admins.DescribeAclsRequest[1](1, None, 1, None, None, 1, 1), ACLOperation.DESCRIBE, CLUSTER, CLUSTER_REFUSED),
-    "CreateAcls": (admins.CreateAclsRequest[1]([(2, "x", 3, "User:x", "*", 3, 3)]), ACLOperation.ALTER, CLUSTER, CLUSTER_REFUSED),
-    "DeleteAcls": (admins.DeleteAclsRequest[1]([(2, "x", 3, None, None, 1, 1)]), ACLOperation.ALTER, CLUSTER, CLUSTER_REFUSED),
-}
-
-def doors(lab):
-    """Each is shut without the right, and open with it alone."""
-    lab.ask("root", admins.CreateTopicsRequest[3]([("t", 1, 1, [], [])], 10000, False))
-    for api, (request, operation, resource, refusal) in NEEDS.items():
-        found = errors(lab.ask("ann", request))
-        require(refusal in found, f"{api} without the right: {found}")
-        lab.allow("ann", operation, resource)
-        found = errors(lab.ask("ann", request))
-        require(not {TOPIC_REFUSED, GROUP_REFUSED, CLUSTER_REFUSED} & set(found), f"{api} with the right: {found}")
-        require(lab.forbid_all() >= 1, "nothing to delete")
-        if api == "DeleteTopics":
-            lab.ask("root", admins.CreateTopicsRequest[3]([("t", 1, 1, [], [])], 10000, False))
-
 def hidden(lab):
     """What one may not see is not told apart from what is missing."""
+    lab.ask("root", admins.CreateTopicsRequest[3]([("t", 1, 1, [], [])], 10000, False))
     for name in "t", "none":
         for request in (metadata.MetadataRequest[1]([name]), offset.OffsetRequest[1](-1, [(name, [(0, -1)])]),
                         fetch.FetchRequest[4](-1, 0, 1, 1000, 0, [(name, [(0, 0, 1000)])]),
@@ -136,7 +102,7 @@ def restart(lab):
     found, error = lab.admin("root").describe_acls(ACLFilter(None, None, ACLOperation.ANY, ACLPermissionType.ANY,
                                                              ResourcePatternFilter(ResourceType.ANY, None, ACLResourcePatternType.ANY)))
     require(error.errno == 0 and [(acl.principal, acl.resource_pattern.resource_name) for acl in found] == [("User:ann", "t")], f"{found}")
-    require(TOPIC_REFUSED not in errors(lab.ask("ann", NEEDS["Fetch"][0])), "the entry does not count")
+    require(TOPIC_REFUSED not in errors(lab.ask("ann", fetch.FetchRequest[4](-1, 0, 1, 1000, 0, [("t", [(0, 0, 1000)])]))), "the entry does not count")
 
 def main():
     args = arguments(__doc__)
@@ -144,7 +110,7 @@ def main():
     with folder.temporary("rights") as directory:
         lab = Lab(args, directory)
         with lab.node:
-            for name, function in (("each request needs its right", doors), ("what is hidden", hidden), ("a restart", restart)):
+            for name, function in (("what is hidden", hidden), ("a restart", restart)):
                 tap.run(name, function, lab)
             for client in lab.users.values():
                 client.close()
