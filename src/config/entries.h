@@ -47,6 +47,11 @@ X(QUORUM_VOTERS, "controller.quorum.voters", CONFIG_LIST, "", 0, 0, NULL, CONFIG
 X(CONTROLLER_LISTENERS, "controller.listener.names", CONFIG_LIST, "CONTROLLER", 0, 0, NULL, \
   CONFIG_B, \
   "Names in listeners that serve other nodes of the quorum, and no clients.") \
+X(QUORUM_SSL_MODE, "controller.quorum.ssl.mode", CONFIG_ENUM, "required", 0, 0, \
+  "required|preferred|allowed", CONFIG_B, \
+  "For a running cluster that turns TLS on between controllers, node by node: with preferred or " \
+  "allowed their listener accepts plaintext, too; with allowed this node also connects " \
+  "without TLS.") \
 X(BROKER_SESSION_MS, "broker.session.timeout.ms", CONFIG_INT, NULL, 100, INT32_MAX, NULL, \
   CONFIG_B, \
   "A broker is fenced after this long without a heartbeat; unset: 1500, or five " \

@@ -86,8 +86,8 @@ static enum tls_result greet(struct conn *conn, const char **why_out)
     if (count <= 0)
         return TLS_FAILED; /* it only looked whether somebody listens */
     *why_out = tls_plain_fault(head, (size_t)count);
-    if (*why_out != NULL)
-        return TLS_FAILED;
+    if (*why_out != NULL) /* the connection stays without a session, if it may */
+        return tls_guard_accepts_plain(conn->options.guard) ? TLS_DONE : TLS_FAILED;
     if (tls_session_new(conn->options.guard, conn->fd, NULL, conn->options.alpn, &conn->tls) ==
         E_OK)
         return TLS_DONE;
@@ -102,7 +102,7 @@ enum tls_result channel_shake(struct conn *conn, const char **why_out)
     *why_out = NULL;
     if (conn->tls == NULL)
         result = greet(conn, why_out);
-    if (result != TLS_DONE)
+    if (result != TLS_DONE || conn->tls == NULL)
         return result;
     result = tls_session_shake(conn->tls);
     if (result == TLS_FAILED)

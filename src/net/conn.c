@@ -432,7 +432,7 @@ enum err conn_open(struct loop *loop, struct net_socket *socket, const struct co
     conn->timer.fire = on_timer;
     memcpy(conn->peer, socket->peer, sizeof(conn->peer));
     conn->interest = conn->state == CONN_OPEN ? EPOLLIN : EPOLLOUT;
-    e = conn->is_ours && tls_guard_is_on(options->guard)
+    e = conn->is_ours && !tls_guard_connects_plain(options->guard)
             ? tls_session_new(options->guard, conn->fd, options->host, NULL, &conn->tls)
             : E_OK;
     if (e == E_OK)

@@ -98,6 +98,8 @@ static enum err guard_open(const struct making *m, const char *listener, struct 
     if (tls_guard_wants_login(guard))
         config_own_login(config, listener, &guard->login);
     guard->is_served = m->is_served;
+    if (config_list_has(config_text(config, CONFIG_CONTROLLER_LISTENERS), slice_of_text(listener)))
+        guard->mode = config_choice(config, CONFIG_QUORUM_SSL_MODE);
     if (guard->is_on)
         e = tls_guard_load(guard, &source, report);
     if (e != E_OK)
@@ -244,6 +246,16 @@ bool tls_guard_is_on(const struct tls_guard *guard)
     return guard != NULL && guard->is_on;
 }
 
+bool tls_guard_accepts_plain(const struct tls_guard *guard)
+{
+    return !tls_guard_is_on(guard) || guard->mode != CONFIG_SSL_MODE_REQUIRED;
+}
+
+bool tls_guard_connects_plain(const struct tls_guard *guard)
+{
+    return !tls_guard_is_on(guard) || guard->mode == CONFIG_SSL_MODE_ALLOWED;
+}
+
 SSL_CTX *tls_guard_context(struct tls_guard *guard)
 {
     SSL_CTX *context;
@@ -257,7 +269,8 @@ SSL_CTX *tls_guard_context(struct tls_guard *guard)
 
 bool tls_guard_knows_all(const struct tls_guard *guard)
 {
-    return guard != NULL && (guard->knows_all || tls_guard_wants_login(guard));
+    return guard != NULL &&
+           ((guard->knows_all && !tls_guard_accepts_plain(guard)) || tls_guard_wants_login(guard));
 }
 
 bool tls_guard_wants_login(const struct tls_guard *guard)

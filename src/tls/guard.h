@@ -79,6 +79,14 @@ bool tls_guards_stats(struct tls_guards *guards, size_t index, struct tls_guard_
 /* Does it speak TLS? False also for NULL. */
 bool tls_guard_is_on(const struct tls_guard *guard);
 
+/*
+ * May a connection that comes, or one that this node opens, do without TLS? Always where the guard
+ * is not on. Controllers know each other by one address only, so while a cluster turns TLS on their
+ * listener serves both (controller.quorum.ssl.mode).
+ */
+bool tls_guard_accepts_plain(const struct tls_guard *guard);
+bool tls_guard_connects_plain(const struct tls_guard *guard);
+
 /* Does every client show a certificate there, or log in? False also for NULL. */
 bool tls_guard_knows_all(const struct tls_guard *guard);
 

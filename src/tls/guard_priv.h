@@ -19,6 +19,7 @@ struct tls_guard {
     enum config_protocol protocol;
     struct config_login login; /* of this node, at that listener of others */
     bool is_on;
+    unsigned mode;         /* CONFIG_SSL_MODE_; other than required for controllers only */
     bool is_served;        /* clients come here; else this node only connects there */
     atomic_bool knows_all; /* clients have certificates, or do not get in */
     atomic_bool checks_host;
