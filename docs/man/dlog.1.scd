@@ -366,6 +366,69 @@ to the log of the broker as events *client_metrics*:
 *-j, --json*
 	One JSON object for each.
 
+## dlog secure [NODE...]
+
+Makes all that a secure cluster needs, in one directory: a CA, a certificate and a settings file for each node, and the
+first administrator with a new password. It saves a profile for that user, and prints how to start the nodes and the
+lines for clients in Java, Python, Go and Node. It changes no node.
+
+_NODE_ is [_ID_=]_HOST_[:_PORT_], as clients reach it. The default is one node, localhost:9092. A node uses _PORT_ to
+_PORT_+3, and _PORT_+552 for HTTP. If the directory has a cluster already, the nodes are added to it; without _NODE_ the
+lines for clients are printed again. Only *--renew* replaces a key.
+
+*-d, --dir* _DIR_
+	Where to write. Default: dlog-secure.
+
+*--running*
+	Take the nodes from the open cluster at *--broker*, and write the settings for three rolling restarts.
+
+*--renew*
+	Make a new key and certificate for each node, with the same CA.
+
+*--admin* _NAME_
+	The first user, a super user. Default: admin.
+
+*--save* _NAME_
+	The profile for that user. Default: secure.
+
+*--alias* _HOST_
+	Another name or address for the certificates of this run; may repeat.
+
+*--days* _N_
+	How long the certificates of nodes are valid. Default: 825.
+
+*--install-dir* _DIR_
+	Where nodes find their certificates. Default: /etc/dlog; if all nodes are on loopback, where they are written.
+
+*-j, --json*
+	One JSON object for each node, and one for the profile.
+
+## dlog user add NAME
+
+Adds a user who logs in with SCRAM-SHA-512, SCRAM-SHA-256 or PLAIN. On a terminal *dlog* asks twice for the password,
+without echo; otherwise the password is the first line of standard input. A new user has no rights.
+
+*-g, --generate*
+	Make up a password and print it.
+
+*-j, --json*
+	One JSON object; with *--generate* it has the password.
+
+## dlog user list
+
+*-j, --json*
+	An array of objects with name, and with scram_sha_256 and scram_sha_512: whether the user has a password for it.
+
+## dlog user password USER
+
+Changes the password; the options are those of *dlog user add*. If the profile in use holds the password of this user,
+it gets the new one. Connections that are logged in stay.
+
+## dlog user remove USER...
+
+Removes users, but not the one that *dlog* is logged in as. Their connections stay, and so do their rights, until
+*dlog acl remove* _USER_ *--all*.
+
 ## dlog acl add USER...
 
 Adds access control entries and prints them: one for each user, operation, resource and host. _USER_ is a login, the name

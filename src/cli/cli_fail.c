@@ -2,12 +2,32 @@
 #include <string.h>
 #include <time.h>
 
+#include <librdkafka/rdkafka.h>
+
 #include "cli/cli.h"
 #include "cli/cli_say.h"
 #include "cli/cli_show.h"
 #include "wire/error.h"
 
 /* How a command says what went wrong, and ends. */
+
+#define LACKS(on, options)                                                                       \
+    "not authorized: this user lacks a right on " on "; `dlog acl list USER` shows the rights, " \
+    "and an administrator adds one with `dlog acl add USER " options "`"
+
+static const struct {
+    int code;
+    const char *text;
+} REFUSALS[] = {
+    {WIRE_ERROR_TOPIC_AUTHORIZATION_FAILED,
+     LACKS("the topic", "--producer|--consumer|--operation NAME --topic TOPIC")},
+    {WIRE_ERROR_GROUP_AUTHORIZATION_FAILED,
+     LACKS("the group", "--consumer|--operation NAME --group GROUP")},
+    {WIRE_ERROR_CLUSTER_AUTHORIZATION_FAILED, LACKS("the cluster", "--operation NAME --cluster")},
+    {WIRE_ERROR_TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
+     LACKS("the transactional id", "--producer --transactional-id ID")},
+};
+enum { REFUSAL_COUNT = sizeof(REFUSALS) / sizeof(REFUSALS[0]) };
 
 void cli_warn(const struct cli *cli, const struct report *report)
 {
@@ -16,9 +36,16 @@ void cli_warn(const struct cli *cli, const struct report *report)
 
 int cli_fail(const struct cli *cli, const struct report *report)
 {
-    cli_warn(cli, report);
+    struct report told = *report;
+
+    /* Messages and events of librdkafka name a refusal in its own words, without the next step. */
+    for (size_t i = 0; i < REFUSAL_COUNT; i++) {
+        if (strstr(report->text, rd_kafka_err2str((rd_kafka_resp_err_t)REFUSALS[i].code)) != NULL)
+            report_append(&told, "; %s", REFUSALS[i].text);
+    }
+    cli_warn(cli, &told);
     if (cli_args_has(cli->args, "json"))
-        cli_say(cli, CLI_FIELDS({"error", report->text}), "%s", report->text);
+        cli_say(cli, CLI_FIELDS({"error", told.text}), "%s", told.text);
     return CLI_FAILED;
 }
 
@@ -35,25 +62,13 @@ int cli_failed(const struct cli *cli, enum err e, struct report *report)
     return e == E_INVAL ? cli_usage_error(cli, report) : cli_fail(cli, report);
 }
 
-#define REFUSAL(on, options)                         \
-    "not authorized: this user lacks a right on " on \
-    "; `dlog acl list USER` shows the rights, and "  \
-    "an administrator adds one with `dlog acl add USER " options "`"
-
 const char *cli_refusal_text(int code)
 {
-    switch (code) {
-    case WIRE_ERROR_TOPIC_AUTHORIZATION_FAILED:
-        return REFUSAL("the topic", "--producer|--consumer|--operation NAME --topic TOPIC");
-    case WIRE_ERROR_GROUP_AUTHORIZATION_FAILED:
-        return REFUSAL("the group", "--consumer|--operation NAME --group GROUP");
-    case WIRE_ERROR_CLUSTER_AUTHORIZATION_FAILED:
-        return REFUSAL("the cluster", "--operation NAME --cluster");
-    case WIRE_ERROR_TRANSACTIONAL_ID_AUTHORIZATION_FAILED:
-        return REFUSAL("the transactional id", "--producer --transactional-id ID");
-    default:
-        return NULL;
+    for (size_t i = 0; i < REFUSAL_COUNT; i++) {
+        if (REFUSALS[i].code == code)
+            return REFUSALS[i].text;
     }
+    return NULL;
 }
 
 void cli_sleep_ms(int64_t ms)

@@ -229,7 +229,7 @@ enum err cli_link_error(int16_t code, struct slice message, const char *what, st
         report_set(report, "cannot %s: %.*s", what, (int)message.size, (const char *)message.at);
     else
         report_set(report, "cannot %s: %s", what, cli_link_error_text(code));
-    return E_IO;
+    return cli_refusal_text(code) != NULL ? E_DENIED : E_IO;
 }
 
 /* ---- opening ---- */

@@ -94,7 +94,10 @@ NODISCARD enum err cli_link_broken(const struct cli_link *link, struct report *r
 /* Words for an error code, with the next step where a right is missing; static. */
 const char *cli_link_error_text(int16_t code);
 
-/* An error code in an answer, for people: "cannot WHAT: ...". Returns E_IO, or E_OK for none. */
+/*
+ * An error code in an answer, for people: "cannot WHAT: ...". Returns E_OK for none, E_DENIED where
+ * a right is missing, else E_IO.
+ */
 NODISCARD enum err cli_link_error(int16_t code, struct slice message, const char *what,
                                   struct report *report);
 

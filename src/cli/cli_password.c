@@ -1,5 +1,6 @@
 #include "cli/cli_password.h"
 
+#include <ctype.h>
 #include <string.h>
 #include <termios.h>
 #include <unistd.h>
@@ -29,13 +30,15 @@ static enum err line_read(struct input *in, char line_out[CLI_PASSWORD_SIZE], st
         report_set(report, "cannot read the password: %s", err_text(e));
         return e;
     }
-    if (line.size > 0 && line.size < CLI_PASSWORD_SIZE && slice_is_utf8(line) &&
-        !cli_text_is_binary(line)) {
+    if (line.size > 0 && !isspace(line.at[0]) && line.size < CLI_PASSWORD_SIZE &&
+        slice_is_utf8(line) && !cli_text_is_binary(line)) {
         slice_to_text(line, line_out, CLI_PASSWORD_SIZE);
         return E_OK;
     }
     if (line.size == 0)
         report_set(report, "the password is empty: type it, or pipe it to standard input");
+    else if (isspace(line.at[0]))
+        report_set(report, "the password begins with a blank, which librdkafka would drop");
     else
         report_set(report, "the password must be text in UTF-8, of at most %d bytes",
                    CLI_PASSWORD_SIZE - 1);

@@ -20,7 +20,7 @@ enum { CLI_PASSWORD_SIZE = SASL_PASSWORD_SIZE_MAX + 1 }; /* with the NUL */
  * The first line of standard input. On a terminal it asks for the password of `user` and turns the
  * echo off; it asks twice for one that `is_new`.
  *
- *   E_INVAL      it is empty, too long or not text, or the two differ
+ *   E_INVAL      it is empty, too long, not text or begins with a blank; or the two differ
  *   E_CANCELLED  by a signal
  *   E_IO
  */

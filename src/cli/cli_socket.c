@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/mem.h"
+#include "cli/cli.h"
 #include "cli/cli_profile.h"
 #include "config/config.h"
 #include "os/os.h"
@@ -175,6 +176,9 @@ enum err cli_socket_secure(struct cli_socket *s, const struct cli *cli, const ch
             const char *fault = tls_session_fault(s->session);
 
             report_set(report, "no TLS with %s: %s; %s", host, fault, advice_for(fault));
+            if (cli->profile != NULL)
+                report_append(report, " (profile %s is in use; --profile '' is none)",
+                              cli->profile);
             return E_DENIED;
         }
         e = wait_for(s, result);

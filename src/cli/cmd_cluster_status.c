@@ -403,9 +403,22 @@ static void troubles_check(struct status *s)
     }
 }
 
+/* That nobody leads is a finding; that this user may not ask is an error. */
+static enum err controller_ask(struct status *s, struct report *report)
+{
+    struct report why = {0};
+    enum err e = cli_quorum_ask(s->link, &s->quorum, &why);
+
+    if (e == E_OK)
+        s->controller = s->quorum.log->leader_id;
+    if (e != E_DENIED)
+        return E_OK;
+    *report = why;
+    return e;
+}
+
 static enum err status_take(struct status *s, struct report *report)
 {
-    struct report unused = {0};
     enum err e = cli_cluster_describe(s->link, &s->cluster, report);
 
     if (e == E_OK)
@@ -413,9 +426,8 @@ static enum err status_take(struct status *s, struct report *report)
     if (e == E_OK)
         e = cli_cluster_metadata(s->link, NULL, 0, &s->metadata, report);
     s->controller = NO_CONTROLLER;
-    if (e == E_OK && cli_link_serves(s->link, WIRE_DESCRIBE_QUORUM_KEY) &&
-        cli_quorum_ask(s->link, &s->quorum, &unused) == E_OK)
-        s->controller = s->quorum.log->leader_id;
+    if (e == E_OK && cli_link_serves(s->link, WIRE_DESCRIBE_QUORUM_KEY))
+        e = controller_ask(s, report);
     visits_join(s);
     if (e != E_OK)
         return e;

@@ -2,6 +2,7 @@ module_sources = files(
   'context.c',
   'guard.c',
   'hash.c',
+  'issue.c',
   'name.c',
   'pem.c',
   'rules.c',

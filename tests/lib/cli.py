@@ -22,5 +22,8 @@ class Cli:
                                           f"{ended.stdout[:500]!r} {ended.stderr.decode()[:500]}")
         return ended.stdout.decode() if code == DONE else ended.stderr.decode() + ended.stdout.decode()
 
+    def succeeds(self, *words):
+        return subprocess.run([self.program, *words], env=self.environment, capture_output=True, timeout=TIMEOUT_S).returncode == DONE
+
     def json(self, *words):
         return json.loads(self.run(*words, "--json"))

@@ -8,6 +8,10 @@ import confluent_kafka as ck
 
 TIMEOUT_S = 60
 
+def cluster_at(bootstrap, login=None):
+    """For librdkafka; LOGIN is one of secure.py."""
+    return {"bootstrap.servers": bootstrap, **(login.librdkafka() if login else {})}
+
 def value_of(partition, number, padding=b""):
     return f"{partition}/{number}".encode() + padding
 
@@ -15,11 +19,11 @@ class Writer:
     """librdkafka, acks=all and idempotent; to all partitions in turn, for as long as it is told to.
 
     PADDING is appended to each value. A record that has no answer within TIMEOUT_S is an error."""
-    def __init__(self, bootstrap, topic, partitions, padding=b"", timeout_s=TIMEOUT_S):
-        self.producer = ck.Producer({"bootstrap.servers": bootstrap, "acks": "all", "linger.ms": 1,
+    def __init__(self, bootstrap, topic, partitions, padding=b"", timeout_s=TIMEOUT_S, login=None, settings=None):
+        self.producer = ck.Producer({**cluster_at(bootstrap, login), "acks": "all", "linger.ms": 1,
                                      "enable.idempotence": True, "log_level": 0,
                                      "socket.keepalive.enable": True,
-                                     "message.timeout.ms": timeout_s * 1000})
+                                     "message.timeout.ms": timeout_s * 1000, **(settings or {})})
         self.topic, self.padding, self.timeout_s = topic, padding, timeout_s
         self.written = [0] * partitions
         self.acknowledged = [0] * partitions
@@ -66,9 +70,10 @@ class Writer:
 class JavaWriter:
     """The Java client (Writer.java, which COMMAND runs), writing from now on until finish(), after the COUNTS
     records that the partitions have."""
-    def __init__(self, command, bootstrap, topic, counts):
+    def __init__(self, command, bootstrap, topic, counts, login=None):
         self.process = subprocess.Popen([*command, bootstrap, topic, str(len(counts)), str(counts[0])],
-                                        stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+                                        stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True,
+                                        env=login and login.environment())
         for _ in counts:        # a Java machine takes its time
             self.process.stdout.readline()
         self.gap_s = 0
@@ -82,9 +87,9 @@ class JavaWriter:
         self.gap_s = gap_ms / 1000
         return written
 
-def check_all(bootstrap, topic, counts, padding=b""):
+def check_all(bootstrap, topic, counts, padding=b"", login=None):
     """Reads TOPIC from its start: partition p has the records 0 to COUNTS[p] - 1 in order, once, and no others."""
-    consumer = ck.Consumer({"bootstrap.servers": bootstrap, "group.id": "reader", "log_level": 0,
+    consumer = ck.Consumer({**cluster_at(bootstrap, login), "group.id": "reader", "log_level": 0,
                             "enable.auto.commit": False, "enable.partition.eof": True})
     consumer.assign([ck.TopicPartition(topic, p, 0) for p in range(len(counts))])
     read, ended = [0] * len(counts), set()

@@ -113,6 +113,14 @@ class Node(Started):
         self.spawn()
         return self.wait(began)
 
+    def connect(self, timeout_s=10):
+        return wire.Connection(self.port, self.host, timeout_s)
+
+    def greet(self):
+        """OSError while it does not serve."""
+        with self.connect(timeout_s=5) as connection:
+            connection.api_versions()
+
     def wait(self, began):
         """For a process that was spawned at BEGAN; returns what start() does."""
         while True:
@@ -120,8 +128,7 @@ class Node(Started):
                 raise NodeError(f"dlogd ended with {self.process.returncode} instead of starting\n"
                                 + self.output())
             try:
-                with wire.Connection(self.port, self.host, timeout_s=5) as connection:
-                    connection.api_versions()
+                self.greet()
                 self.started_s = time.monotonic() - began
                 return self.started_s
             except OSError:

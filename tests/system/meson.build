@@ -33,6 +33,10 @@ if 'main' in module_deps
       protocol: 'tap', suite: 'system', timeout: 300)
     test('system operate', system_python, args: [files('test_operate.py'), dlogd, '--dlog', dlog],
       protocol: 'tap', suite: 'system', timeout: 240)
+    foreach name : ['people', 'secure_roll']
+      test('system ' + name, system_python, args: [files('test_' + name + '.py'), dlogd, '--dlog', dlog],
+        protocol: 'tap', suite: 'system', timeout: 400)
+    endforeach
     test('system backup', system_python, args: [files('test_backup.py'), dlogd, '--dlog', dlog],
       protocol: 'tap', suite: 'system', timeout: 240)
     test('system verify', system_python, args: [files('test_verify.py'), dlogd, '--dlog', dlog],
