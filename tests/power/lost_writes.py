@@ -30,7 +30,9 @@ def read_undo(path: str) -> list[Write]:
     return writes
 
 def pieces(writes: list[Write], size: int) -> list[Write]:
-    return [(pos + at, old[at:at + size]) for pos, old in writes for at in range(0, len(old), size)]
+    """The first page of the disk stays whole: ext4 does not mount with half of a superblock."""
+    return [(pos + at, old[at:at + step]) for pos, old in writes
+            for step in [PAGE if pos == 0 else size] for at in range(0, len(old), step)]
 
 def choose(writes: list[Write], way: str, rng: random.Random) -> list[Write]:
     """What to put back, in this order."""
