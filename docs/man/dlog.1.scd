@@ -806,6 +806,11 @@ have the data directory it is to be in open. It is written as
 _TARGET_.converting and gets its name when it is whole and durable. A failure
 removes it; what a kill leaves, the next try removes.
 
+A log of batches is converted only if it has batches that some clients cannot
+read, such as LZ4 with linked blocks. Those are compressed again with their codec,
+and all others are copied. Producers, transactions, leader epochs and the topic id
+stay, so the target can replace the source while its broker is stopped.
+
 Damage in the source ends it with exit code 3, and there is no target.
 
 *-z, --compression* _CODEC_

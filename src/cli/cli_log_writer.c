@@ -80,6 +80,7 @@ static enum err open_log(struct cli_log_writer *w, const struct cli_log_writer_o
     enum err e;
 
     settings.format = options->format;
+    settings.roll_bytes = w->roll_bytes;
     e = log_open(
         &(struct log_open){
             .root = w->root, .name = w->name, .options = &settings, .wall_ms = os_wall_ms(w->os)},
@@ -99,8 +100,10 @@ static enum err open_log(struct cli_log_writer *w, const struct cli_log_writer_o
 enum err cli_log_writer_open(const char *path, const struct cli_log_writer_options *options,
                              struct cli_log_writer *writer_out, struct report *report)
 {
-    struct cli_log_writer w = {
-        .codec = options->codec, .is_placing = options->is_new, .kept = SIZE_MAX};
+    struct cli_log_writer w = {.codec = options->codec,
+                               .roll_bytes = options->roll_bytes,
+                               .is_placing = options->is_new,
+                               .kept = SIZE_MAX};
     struct batch_options batch = batch_options_init(0);
     bool exists = false;
     enum err e = cli_log_split(path, &w.path, &w.name, report);
@@ -226,11 +229,28 @@ enum err cli_log_writer_skip_to(struct cli_log_writer *w, int64_t offset, struct
     e = flush(w, report);
     if (e == E_OK && w->next_offset > w->first) { /* where a log begins is no gap */
         settings.is_compacted = true;
+        settings.roll_bytes = w->roll_bytes;
         e = log_set_options(w->log, &settings);
     }
     w->next_offset = offset;
     w->builder.options.base_offset = offset;
     return e;
+}
+
+enum err cli_log_writer_add_batch(struct cli_log_writer *w, struct slice batch,
+                                  struct report *report)
+{
+    struct batch_header header;
+    enum err e = batch_peek(batch, &header);
+
+    if (e == E_OK)
+        e = cli_log_writer_skip_to(w, header.base_offset, report);
+    if (e == E_OK)
+        e = buf_append(&w->bytes, batch.at, batch.size);
+    if (e != E_OK)
+        return e;
+    w->next_offset = batch_next_offset(&header);
+    return append(w, report);
 }
 
 enum err cli_log_writer_sync(struct cli_log_writer *w, struct report *report)

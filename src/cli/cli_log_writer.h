@@ -24,6 +24,7 @@ struct cli_log_writer_options {
     bool has_format;        /* a log that exists must be in `format`; else it has its own */
     enum log_format format; /* of a log that is created */
     enum codec_id codec;
+    int64_t roll_bytes; /* size of its segments; 0: the default */
 };
 
 struct cli_log_writer {
@@ -34,6 +35,7 @@ struct cli_log_writer {
     const char *name; /* of the log in it; points into `path` */
     enum log_format format;
     enum codec_id codec;
+    int64_t roll_bytes;
     struct batch_builder builder;
     struct buf bytes;    /* frames to append */
     int64_t first;       /* the log's end when it was opened */
@@ -72,6 +74,10 @@ NODISCARD enum err cli_log_writer_add(struct cli_log_writer *w, const struct rec
  */
 NODISCARD enum err cli_log_writer_skip_to(struct cli_log_writer *w, int64_t offset,
                                           struct report *report);
+
+/* Add a whole batch with its own offsets, epoch and producer; only forward, as above. */
+NODISCARD enum err cli_log_writer_add_batch(struct cli_log_writer *w, struct slice batch,
+                                            struct report *report);
 
 /* Everything that was added is in the log, durably. */
 NODISCARD enum err cli_log_writer_sync(struct cli_log_writer *w, struct report *report);

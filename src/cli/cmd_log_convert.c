@@ -4,6 +4,7 @@
 #include "cli/cli_frame.h"
 #include "cli/cli_log.h"
 #include "cli/cli_log_writer.h"
+#include "cli/cli_repack.h"
 #include "cli/cli_show.h"
 #include "cli/cli_stop.h"
 #include "cli/cmd.h"
@@ -11,8 +12,9 @@
 
 /*
  * dlog log convert: a log of messages becomes a log of batches, which a broker serves. Offsets,
- * timestamps and keys stay. The source is only looked at. The target is written under another
- * name and gets its own when it is whole and durable:
+ * timestamps and keys stay. A log of batches is copied with the batches compressed again that some
+ * clients cannot read (cli_repack.h); the copy can take its place. The source is only looked at.
+ * The target is written under another name and gets its own when it is whole and durable:
  *
  *     TARGET.converting --rename--> TARGET
  */
@@ -80,6 +82,45 @@ static enum err convert_frame(struct convert *c, const struct log_walk_item *ite
     return e;
 }
 
+static enum err repack_frame(struct convert *c, const struct log_walk_item *item)
+{
+    bool is_repacked;
+    enum err e = cli_repack_read(&c->frame, &c->walk, item, &is_repacked);
+
+    if (cli_frame_is_wrong(e))
+        return skip(c, item, "the batch cannot be decompressed");
+    if (e != E_OK)
+        return e;
+    if (is_repacked)
+        c->records += item->header.record_count;
+    return cli_log_writer_add_batch(&c->writer, buf_slice(&c->frame.bytes), &c->report);
+}
+
+/* What a broker needs to take the copy for its partition. */
+static enum err repack_finish(struct convert *c)
+{
+    const struct log_view *view = &c->log.view;
+    struct uuid topic_id = log_dir_topic_id(view->dir);
+    struct log *log = c->writer.log;
+    enum err e = E_OK;
+
+    if (log_end_offset(log) < log_view_segment_at(view, view->segments.count - 1)->base_offset) {
+        report_set(&c->report, "%s: its last offsets have no records; append one first",
+                   c->log.path);
+        return E_INVAL;
+    }
+    if (!uuid_is_zero(topic_id))
+        e = log_set_topic_id(log, topic_id);
+    if (e == E_OK && view->start_offset > log_start_offset(log))
+        e = log_delete_before(log, view->start_offset);
+    return e;
+}
+
+static bool is_batches(const struct convert *c)
+{
+    return c->log.view.format == LOG_FORMAT_BATCH;
+}
+
 static enum err convert_all(struct convert *c)
 {
     int64_t total = log_view_size(&c->log.view);
@@ -97,13 +138,19 @@ static enum err convert_all(struct convert *c)
         e = log_walk_next(&c->walk, &item);
         if (e != E_OK)
             break;
-        e = item.kind == LOG_WALK_BATCH ? convert_frame(c, &item) : skip(c, &item, item.why);
+        if (item.kind != LOG_WALK_BATCH)
+            e = skip(c, &item, item.why);
+        else
+            e = is_batches(c) ? repack_frame(c, &item) : convert_frame(c, &item);
         c->done_bytes += item.end - item.pos;
         cli_progress_tell(&c->progress, c->done_bytes, total);
     }
     cli_progress_end(&c->progress);
     log_walk_release(&c->walk);
-    return e == E_NOT_FOUND ? cli_log_writer_sync(&c->writer, &c->report) : e;
+    if (e != E_NOT_FOUND)
+        return e;
+    e = is_batches(c) ? repack_finish(c) : E_OK;
+    return e == E_OK ? cli_log_writer_sync(&c->writer, &c->report) : e;
 }
 
 /* Before anything is written: is there something already? What an earlier try left goes. */
@@ -221,6 +268,32 @@ static enum err convert(struct convert *c, const struct cli_log_writer_options *
     return e == E_OK ? print(c, first, end) : e;
 }
 
+/* Segments keep their size, because retention deletes whole ones. */
+static enum err repack(struct convert *c, struct cli_log_writer_options *options)
+{
+    const struct log_view *view = &c->log.view;
+    bool is_needed;
+    enum err e = cli_repack_is_needed(&c->frame, view, &is_needed);
+
+    if (e != E_OK)
+        return e;
+    if (!is_needed) {
+        report_set(&c->report, "%s: it is in batches already, a broker serves it as it is",
+                   c->log.path);
+        return E_INVAL;
+    }
+    if (options->codec != CODEC_NONE) {
+        report_set(&c->report, "%s: batches keep their codec; leave out --compression",
+                   c->log.path);
+        return E_INVAL;
+    }
+    for (size_t i = 0; i < view->segments.count; i++) {
+        if (log_view_segment_at(view, i)->size > options->roll_bytes)
+            options->roll_bytes = log_view_segment_at(view, i)->size;
+    }
+    return convert(c, options);
+}
+
 static int convert_run(struct cli *cli)
 {
     struct convert c = {.cli = cli,
@@ -239,13 +312,7 @@ static int convert_run(struct cli *cli)
     if (e != E_OK)
         return cli_fail(cli, &c.report);
     cli_frame_init(&c.frame);
-    if (c.log.view.format == LOG_FORMAT_MESSAGE) {
-        e = convert(&c, &options);
-    } else {
-        report_set(&c.report, "%s: it is in batches already, a broker serves it as it is",
-                   c.log.path);
-        e = E_INVAL;
-    }
+    e = is_batches(&c) ? repack(&c, &options) : convert(&c, &options);
     cli_frame_release(&c.frame);
     cli_log_close(&c.log);
     cli_stop_close(&c.stop);
@@ -276,6 +343,9 @@ const struct cli_command cli_log_convert = {
         "Both are directories of a log. SOURCE is not changed; no process should be writing to\n"
         "it. TARGET must not exist. Offsets, timestamps and keys stay. Exit code 3: there is\n"
         "damage; without --skip-damage nothing was made.\n\n"
+        "A log of batches is copied if some clients cannot read all of it, as Java clients cannot\n"
+        "read LZ4 with linked blocks. Such batches are compressed again, and TARGET can replace "
+        "SOURCE.\n\n"
         "Examples:\n"
         "  dlog log convert events/log converted/events-0 -z zstd\n",
     .options = OPTIONS,

@@ -31,6 +31,7 @@ module_sources = files(
   'cli_profile.c',
   'cli_quorum.c',
   'cli_record.c',
+  'cli_repack.c',
   'cli_replica.c',
   'cli_rows.c',
   'cli_say.c',

@@ -108,6 +108,7 @@ NODISCARD enum err log_remove_deleted(struct list_node *removals);
 
 /* The topic id of the log in directory `name`, without opening it; zero when there is none. */
 struct uuid log_root_topic_id(struct log_root *root, const char *name);
+struct uuid log_dir_topic_id(struct os_dir *dir);
 
 enum log_durability {
     LOG_DURABILITY_ALWAYS,   /* the owner syncs before it acknowledges */

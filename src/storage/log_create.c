@@ -270,6 +270,13 @@ enum err log_restore_metadata(const struct log *log, struct os_dir *dir)
     return write_metadata(log, dir, log->topic_id);
 }
 
+struct uuid log_dir_topic_id(struct os_dir *dir)
+{
+    struct uuid id = checkpoint_id(dir);
+
+    return uuid_is_zero(id) ? metadata_id(dir) : id;
+}
+
 struct uuid log_root_topic_id(struct log_root *root, const char *name)
 {
     struct uuid id = {{0}};
@@ -277,9 +284,7 @@ struct uuid log_root_topic_id(struct log_root *root, const char *name)
 
     if (os_dir_open_in(root->dir, name, false, &dir) != E_OK)
         return id;
-    id = checkpoint_id(dir);
-    if (uuid_is_zero(id))
-        id = metadata_id(dir);
+    id = log_dir_topic_id(dir);
     os_dir_close(dir);
     return id;
 }

@@ -5,7 +5,11 @@
 """
 import base64, fcntl, hashlib, json, os, random, resource, shutil, signal, stat, struct, subprocess, sys, termios, time, urllib.request
 
+import confluent_kafka as ck
+import lz4.frame
+
 from common import Skip, Tap, arguments, broker, port_free, require, wire
+from lib import message
 from lib.folder import temporary
 
 DONE, FAILED, USAGE, DAMAGED = 0, 1, 2, 3
@@ -523,6 +527,78 @@ def convert_for_a_broker(args, tool):
     require(found == [(i, 1767225600000 + i, 50 * size(KINDS[i % 5]), size(KINDS[i % 6])) for i in range(1000)],
             f"{found[:10]}")
 
+def with_linked_blocks(data):
+    """The batches of DATA, those with records of clients as version 0.1 stored them from a producer in Python."""
+    out, pos = b"", 0
+    while pos < len(data):
+        end = pos + 12 + struct.unpack_from(">i", data, pos + 8)[0]
+        head, attributes, rest = data[pos:pos + 21], struct.unpack_from(">h", data, pos + 21)[0], data[pos + 23:end]
+        if not attributes & 0x20:       # no marker of a transaction
+            packer = lz4.frame.LZ4FrameCompressor(block_linked=True)
+            attributes, rest = attributes | 3, rest[:38] + packer.begin() + packer.compress(rest[38:]) + packer.flush()
+        tail = struct.pack(">h", attributes) + rest
+        out += head[:8] + struct.pack(">i", len(tail) + 9) + head[12:17] + struct.pack(">I", wire.crc32c(tail)) + tail
+        pos = end
+    return out
+
+def linked_blocks_in(data):
+    frames = data.split(b"\x04\x22\x4d\x18")[1:]
+    return sum(not frame[0] & 0x20 for frame in frames)
+
+def convert_linked_blocks(args, tool):
+    """The copy takes the place of the partition: same start, same records, and the aborted ones still aborted."""
+    def read(node):
+        said = subprocess.run([tool.program, "-b", node.bootstrap, "consume", "old", "--format", "%o %d %v\n"],
+                              check=True, capture_output=True, timeout=TIMEOUT_S).stdout.decode()
+        with wire.Connection(node.port) as connection:
+            return said.splitlines(), connection.fetch("old", 3)[2]
+    with broker(args, SETTINGS) as node:
+        log, target = os.path.join(node.data, "old-0"), os.path.join(tool.folder, "repacked", "old-0")
+        with wire.Connection(node.port) as connection:
+            connection.topic_ready("old")
+        producer = ck.Producer({"bootstrap.servers": node.bootstrap, "transactional.id": "old", "log_level": 0})
+        producer.init_transactions(TIMEOUT_S)
+        for number in range(6):
+            producer.begin_transaction()
+            for i in range(10):
+                producer.produce("old", b"%d %d " % (number, i) + random.Random(i).randbytes(400).hex().encode(), partition=0)
+            producer.flush(TIMEOUT_S)
+            (producer.abort_transaction if number == 2 else producer.commit_transaction)(TIMEOUT_S)
+        answer = message.ask(node.port, "delete_records", 0, timeout_ms=10000,
+                             topics=[{"name": "old", "partitions": [{"partition_index": 0, "offset": 3}]}])
+        require(answer["topics"][0]["partitions"][0]["error_code"] == 0, f"{answer}")
+        until = time.monotonic() + TIMEOUT_S
+        while len(before := read(node)[0]) != 47:       # until the last marker is written
+            require(time.monotonic() < until, f"{len(before)} records")
+        node.stop()
+        for name in os.listdir(log):
+            path = os.path.join(log, name)
+            if name.endswith(".log"):
+                with open(path, "rb") as file:
+                    data = with_linked_blocks(file.read())
+                with open(path, "wb") as file:
+                    file.write(data)
+            elif name.endswith("index") or name == "dlog.synced":
+                os.remove(path)
+        os.remove(os.path.join(log, "dlog.checkpoint"))     # it has the old sizes
+        with open(os.path.join(node.data, "log-start-offset-checkpoint"), "w", encoding="ascii") as file:
+            file.write("0\n1\nold 0 3\n")
+        node.start()
+        require(linked_blocks_in(read(node)[1]) > 0, "the test has made no linked blocks")
+        node.stop()
+        require(json.loads(tool.run("convert", log, target, "--json"))["records"] == 60, "other records were converted")
+        require(len(segments(target)) > 1, "one segment for all")
+        shutil.rmtree(log)
+        shutil.move(target, log)
+        node.start()
+        after, data = read(node)
+        require(after == before and data and linked_blocks_in(data) == 0, f"{len(after)} records, {len(before)} before")
+        producer.begin_transaction()        # it goes on with its sequence numbers
+        producer.produce("old", b"more", partition=0)
+        producer.commit_transaction(TIMEOUT_S)
+        node.stop()
+        require("in batches already" in tool.run("convert", log, target, code=FAILED), "twice")
+
 def main():
     args = arguments(__doc__, lambda parser: parser.add_argument("--dlog", required=True))
     points = Tap()
@@ -534,6 +610,7 @@ def main():
                      import_refused, convert, convert_damaged):
             points.run(test.__name__.replace("_", " "), test, tool)
         points.run("convert for a broker", convert_for_a_broker, args, tool)
+        points.run("convert linked blocks", convert_linked_blocks, args, tool)
         points.run("looked at while it changes", looked_at_while_it_changes, args, tool)
         points.run("scrub", scrub, args, tool)
         points.run("repair in use", repair_in_use, args, tool)
