@@ -85,6 +85,15 @@ static void tell(struct controller *ctl, int64_t skew_ms)
     ctl->is_clock_off = is_off;
 }
 
+/* After a start the clock may be years behind, and the other brokers will say so in a moment. */
+static int64_t latest_offset_ms(const struct controller *ctl)
+{
+    if (ctl->is_opened && !controller_is_alone(ctl) && meta_image_broker_count(ctl->image) != 1 &&
+        meta_clock_awaits_others(&ctl->clock))
+        return OS_TIME_UNKNOWN;
+    return meta_clock_latest(&ctl->clock) - ctl->clock.mono_ms;
+}
+
 void controller_clock_look(struct controller *ctl)
 {
     int64_t wall_ms = os_wall_ms(os_of(ctl));
@@ -92,8 +101,7 @@ void controller_clock_look(struct controller *ctl)
     int64_t skew_ms;
 
     meta_clock_step(&ctl->clock, wall_ms, mono_ms);
-    os_set_time_bounds(os_of(ctl), ctl->clock.earliest_ms - mono_ms,
-                       meta_clock_latest(&ctl->clock) - mono_ms);
+    os_set_time_bounds(os_of(ctl), ctl->clock.earliest_ms - mono_ms, latest_offset_ms(ctl));
     skew_ms = meta_clock_skew(&ctl->clock, wall_ms, mono_ms);
     atomic_store_explicit(&ctl->clock_skew_ms, skew_ms, memory_order_relaxed);
     tell(ctl, skew_ms);

@@ -68,6 +68,11 @@ void meta_clock_step(struct meta_clock *clock, int64_t wall_ms, int64_t mono_ms)
     clock->waited_ms = 0;
 }
 
+bool meta_clock_awaits_others(const struct meta_clock *clock)
+{
+    return clock->others_ms == 0 && clock->mono_ms - clock->others_mono_ms <= META_CLOCK_FRESH_MS;
+}
+
 int64_t meta_clock_latest(const struct meta_clock *clock)
 {
     int64_t age_ms = clock->mono_ms - clock->others_mono_ms;

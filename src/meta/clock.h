@@ -53,6 +53,9 @@ int64_t meta_clock_others(const struct meta_clock *clock, int64_t mono_ms);
 /* Now and then, at least once in some minutes: bring earliest_ms to now. */
 void meta_clock_step(struct meta_clock *clock, int64_t wall_ms, int64_t mono_ms);
 
+/* It has started a moment ago, and the others have not been heard since. */
+bool meta_clock_awaits_others(const struct meta_clock *clock);
+
 /* The latest time that it can be as of the last step, leaving the wall clock aside. */
 int64_t meta_clock_latest(const struct meta_clock *clock);
 

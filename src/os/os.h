@@ -37,6 +37,8 @@ int64_t os_mono_ns(struct os *os);
  * earliest time that it can be; the latest is for accepting what others say of theirs. Without
  * bounds both are the wall clock.
  */
+#define OS_TIME_UNKNOWN (INT64_MAX / 4) /* a latest time: nobody can tell yet */
+
 void os_set_time_bounds(struct os *os, int64_t earliest_ms, int64_t latest_ms);
 int64_t os_earliest_ms(struct os *os); /* never later than the wall clock */
 int64_t os_latest_ms(struct os *os);   /* never earlier than it */

@@ -155,10 +155,15 @@ static void begin(struct replica_cleaner *c, struct replica_entry *entry)
     struct log_compact_options options = entry->compact_options;
     struct os *os = loop_os(c->manager->loop);
     int64_t earliest_ms = os_earliest_ms(os);
+    int64_t latest_ms = os_latest_ms(os);
     enum err e;
 
+    if (latest_ms >= OS_TIME_UNKNOWN) {
+        look_later(c);
+        return;
+    }
     /* What may go by the earliest time it can be goes; what is marked now stays long enough. */
-    options.unsure_ms = os_latest_ms(os) - earliest_ms;
+    options.unsure_ms = latest_ms - earliest_ms;
     options.map_bytes = (size_t)(config_i64(c->manager->options.config, CONFIG_CLEANER_MAP_BYTES) /
                                  c->manager->options.shard_count);
     e = log_compact_begin(partition_log(p), &options, partition_high_watermark(p), earliest_ms,

@@ -148,7 +148,9 @@ static void of_two_clocks_the_later_one_accepts(void **state)
     n.off_ms = -5 * HOUR_MS;
     run(&n, STEP_MS); /* its own past counts until the others are heard */
     assert_int_equal(meta_clock_latest(&n.clock), n.true_ms);
+    assert_true(meta_clock_awaits_others(&n.clock));
     run(&n, META_CLOCK_FRESH_MS);
+    assert_false(meta_clock_awaits_others(&n.clock));
     assert_int_equal(meta_clock_latest(&n.clock), n.true_ms + n.off_ms);
     meta_clock_hear(&n.clock, n.true_ms + n.off_ms, n.true_ms, n.mono_ms);
     run(&n, STEP_MS);
