@@ -9,7 +9,19 @@
  * disk is found and reported, never returned as data. The files are those of a broker: `dlogd`
  * serves a log that was written here, and this library reads one that was written there.
  *
- *     cc program.c $(pkg-config --cflags --libs dlog)
+ *     cc program.c $(pkg-config --cflags --libs dlog)          C++ has dlog.hpp, too
+ *
+ * It is no server and no database: it has no network, no replicas and no lookup by key. One process
+ * writes a log, with any number of threads; other processes on the machine may read it.
+ *
+ *   durability         a record is durable, without your asking     kill -9 loses
+ *   ALWAYS (default)   when dlog_append() returns                   nothing
+ *   INTERVAL           after flush_ms (1 s) or flush_records        the last linger_ms (5 ms)
+ *   OS                 each 64 MiB, each segment, at dlog_close()   the last linger_ms
+ *
+ * Keep ALWAYS unless a sync for each append is too slow. With the others, raise linger_ms for fewer
+ * and larger writes. A log grows without end until you set retention_bytes or retention_ms, or call
+ * dlog_trim(); either limit is enough by itself.
  *
  * QUICK START
  *
@@ -50,7 +62,8 @@
  *   log          a directory of segment files that hold records in offset order; struct dlog
  *   environment  a directory of logs (the root) and what they share: one lock file, one flusher
  *                thread; struct dlog_env. dlog_open_dir() makes one for a single log.
- *   reader       a place in a log that moves forward; struct dlog_reader
+ *   reader       a place in a log that moves forward or back; struct dlog_reader
+ *   position     the offset that a reader with a name has stored
  *
  * WHAT HAPPENS TO A RECORD
  *
@@ -80,6 +93,47 @@
  * An append that returned an error was not acknowledged. After DLOG_E_IO or DLOG_E_BROKEN its
  * record may all the same be there after the next open; after every other error it is not.
  *
+ * OTHER PROCESSES
+ *
+ * dlog_reader_open_dir() reads a log that another process has open, or nobody. The writer takes no
+ * lock for it and never waits for it. The reader goes on through new segments, retention,
+ * compaction, and the writer's crash and restart. When it waits, the writer's write wakes it.
+ *
+ * It gives records that are durable. With `sees_written` it gives them once they are written, which
+ * is after linger_ms or dlog_flush(); a loss of power may take those back.
+ *
+ * Of a `dlogd` that replicates, it gives what consumers get: records below the high watermark. The
+ * open waits up to a second for the broker to begin publishing that. If the broker is not running,
+ * it gives what was published last, which may be nothing. With `sees_written` it also gives records
+ * that the broker may cut off later, and then says DLOG_E_TAKEN_BACK. Records of open and aborted
+ * transactions are given like others.
+ *
+ * NAMED READERS
+ *
+ * A reader with options.name has a position in the log's directory, and begins there whenever it is
+ * opened again, in any process. dlog_reader_commit() moves it with one small write and no sync.
+ * That survives kill -9; after a loss of power an earlier position may be back, unless you pass
+ * DLOG_COMMIT_SYNC. So commit after the work: a record may then come twice, but is never skipped.
+ * If retention has passed the position, the first read says DLOG_E_OUT_OF_RANGE.
+ *
+ * RETENTION
+ *
+ * Retention drops whole segments, oldest first. With retention_bytes or retention_ms a segment
+ * takes a sixteenth of the limit (at least 64 KiB or a minute), unless you chose a segment_bytes or
+ * segment_ms within the limit. The size is checked with each write, the age each maintain_ms.
+ *
+ * A timestamp before 1973 or after 5138 is taken for a mistake: seconds, nanoseconds, a clock that
+ * is not set. It is stored as it is and the trace warns. Such a record ages from its arrival, and
+ * goes at the latest with the next segment that has a believable time.
+ *
+ * With keep_unread_bytes, retention keeps what a named reader has not committed, while the log is
+ * no larger than that and the disk is not full. Past either, it drops those records too, and the
+ * trace warns with the reader's name. dlog_trim() and dlog_compact() do not wait for readers.
+ *
+ * A slow writer makes a batch of each record, with 61 bytes of header. While it writes less than
+ * 64 KB/s the flusher merges such batches (pack_bytes): in full segments, and in the last one once
+ * that has 256 KiB and a quarter of the log. dlog_repair() then needs a copy made afterwards.
+ *
  * THREADS
  *
  * All functions of an environment and of a log may be called from any thread at any time, but its
@@ -94,6 +148,10 @@
  * environment wait for it. The trace callback is called on any thread, perhaps with locks held: it
  * may call nothing of this library. Callbacks of dlog_list and dlog_verify run on the calling
  * thread, with nothing held.
+ *
+ * No callback may throw an exception or call longjmp: the library's frames are not unwound. On the
+ * flusher an exception ends the program; elsewhere it leaks memory or leaves a lock held. dlog.hpp
+ * catches those of its own callbacks.
  *
  * No function may be called from a signal handler, and no thread inside one may be cancelled
  * (pthread_cancel).
@@ -120,10 +178,10 @@
  *
  * A root holds `.lock` and a directory for each log. A directory holds Kafka's files: %020d.log,
  * .index, .timeindex, and small files of ours, among them dlog.checkpoint (docs/storage.md). Only
- * one process, and in it one handle, may have a root open, and a log only once: everybody else gets
- * DLOG_E_BUSY. The lock is flock(2); it does not exclude another machine on a network file system.
- * dlog_open_dir(dir) puts the log's files and `.lock` into `dir` itself; when `dir` lies in the
- * root of an environment or a broker (there is a `.lock` beside it) it opens that root,
+ * one process, and in it one handle, may have a root open for writing, and a log only once: others
+ * get DLOG_E_BUSY. The lock is flock(2); it does not exclude another machine on a network file
+ * system. dlog_open_dir(dir) puts the log's files and `.lock` into `dir` itself; when `dir` lies in
+ * the root of an environment or a broker (there is a `.lock` beside it) it opens that root,
  * exclusively.
  *
  * Opening after a crash needs no operator: a torn record at the end, which was never acknowledged,
@@ -160,18 +218,19 @@
  *   compressed at once    256 MiB of records
  *   dlog_append_batch     a segment in all
  *   a segment             2^31-1 bytes; 1,048,576 of them in a log
- *   a name                249 characters of A-Z a-z 0-9 . _ -, not beginning with a dot
+ *   a name                249 characters of A-Z a-z 0-9 . _ -, not beginning with a dot; of a
+ *                         reader 200
  *   unsynced              64 MiB under `always`; otherwise a sync begins in the background at
  *                         64 MiB, and what comes meanwhile is not limited
  *   appends in flight     async_pending_max (65,536) whose callback was not called yet
  *   descriptors           a root 2; a log up to 30 while it is used, none once it was not for
  *                         twice maintain_ms. All logs of an environment have half of what the
  *                         process may open (RLIMIT_NOFILE) when it is opened: those that were not
- *                         used lately close theirs for the others
- *   memory                a log about 4 KB, up to twice batch_bytes once it is appended to, and up
- *                         to 4 MiB while times are looked for in it; a reader its buffer_bytes,
- *                         more for a batch that is larger, and up to cache_bytes for batches to
- *                         which dlog_reader_seek() led it
+ *                         used lately close theirs for the others. A reader of a directory about
+ * 12, one of them for inotify(7); without that it looks every 2 ms memory                a log
+ * about 4 KB, up to twice batch_bytes once it is appended to, and up to 4 MiB while times are
+ * looked for in it; a reader its buffer_bytes, more for a batch that is larger, and up to
+ * cache_bytes for batches to which dlog_reader_seek() led it
  *
  * ERRORS
  *
@@ -234,7 +293,8 @@ enum dlog_err {
     DLOG_E_AGAIN = 16,          /* not now: too much is in flight */
     DLOG_E_TOO_MANY_FILES = 17, /* no descriptor left in the process or the system */
     DLOG_E_FORKED = 18,         /* opened by the parent of this process, see FORK */
-    DLOG_E_WOKEN = 19           /* dlog_reader_wake() was called */
+    DLOG_E_WOKEN = 19,          /* dlog_reader_wake() was called */
+    DLOG_E_TAKEN_BACK = 20      /* a broker cut off records that were read, see OTHER PROCESSES */
 };
 
 /* A static text for people, such as "out of memory"; never NULL, whatever `err` is. */
@@ -381,13 +441,14 @@ struct dlog_options {
     int64_t linger_ms;        /* but not longer than so; 5. Does not delay appends that wait. */
     int64_t record_bytes_max; /* of key, value and headers together; 64 MiB */
     int64_t async_pending_max;
-    int64_t segment_bytes;   /* begin a new segment before one passes this; 1 GiB */
+    int64_t segment_bytes;   /* begin a new segment before one passes this; 1 GiB; see RETENTION */
     int64_t segment_ms;      /* or when its first record is older; seven days */
     int64_t index_bytes;     /* or when an index of it is full; 10 MiB */
     int64_t retention_ms;    /* drop segments all of whose records are older; -1: never */
     int64_t retention_bytes; /* drop the oldest segments while the others have so much; -1 */
     bool preallocate;        /* write zeroes ahead: a sync costs half; twice the log, up to 4 MiB */
-    int64_t pack_bytes; /* merge small batches of a slow writer to this size; 16,384; 0: never */
+    int64_t keep_unread_bytes; /* retention waits for named readers up to this size; 0; -1: any */
+    int64_t pack_bytes;        /* merge a slow writer's batches to this size; 16,384; 0: never */
 };
 
 /* Set the defaults; `size` is sizeof(struct dlog_options). */
@@ -529,16 +590,23 @@ struct dlog_reader_options {
     bool durable_only;   /* give no record that a crash could take back */
     size_t buffer_bytes; /* read so much at once; 262,144 */
     size_t cache_bytes;  /* for batches that dlog_reader_seek() led to; 67,108,864; 0: none */
+    const char *name;    /* NULL, or see NAMED READERS; not kept */
+    char *report;        /* as in struct dlog_env_options */
+    size_t report_size;
+    bool sees_written; /* dlog_reader_open_dir(): give records before they are durable */
 };
 
 /* Set the defaults; `size` is sizeof(struct dlog_reader_options). */
 void dlog_reader_options_init(struct dlog_reader_options *options, size_t size);
 
 /*
- * Begin to read at offset `from`, or DLOG_FROM_START or DLOG_FROM_END. `options` may be NULL.
+ * Begin to read at offset `from`, or DLOG_FROM_START or DLOG_FROM_END. `options` may be NULL. A
+ * reader whose name is known begins at its position instead.
  *
  *   DLOG_E_OUT_OF_RANGE  `from` is below the start of the log or past its end
- *   DLOG_E_INVAL, DLOG_E_UNSUPPORTED
+ *   DLOG_E_BUSY          a reader of that name is open, in any process
+ *   DLOG_E_CORRUPT       the position of that name is damaged: dlog_position_delete()
+ *   DLOG_E_INVAL, DLOG_E_UNSUPPORTED; with a name also DLOG_E_DENIED, DLOG_E_IO, DLOG_E_NO_SPACE
  */
 DLOG_MUST_CHECK int dlog_reader_open(struct dlog *log, int64_t from,
                                      const struct dlog_reader_options *options,
@@ -552,7 +620,20 @@ DLOG_MUST_CHECK int dlog_reader_open_at_time(struct dlog *log, int64_t timestamp
                                              const struct dlog_reader_options *options,
                                              struct dlog_reader **reader_out);
 
-/* NULL is fine. */
+/*
+ * The same for the log in directory `dir`, which another process, or `dlogd`, may be writing: see
+ * OTHER PROCESSES. It needs no environment, takes no lock, and writes nothing but its position if
+ * it has a name. It gives durable records only, unless `sees_written` is set.
+ *
+ *   DLOG_E_NOT_FOUND  there is no log in `dir`, or not yet
+ *   DLOG_E_DENIED     `dir`, or the data directory of the broker around it, may not be read
+ *   DLOG_E_IO, DLOG_E_TOO_MANY_FILES, and those of dlog_reader_open
+ */
+DLOG_MUST_CHECK int dlog_reader_open_dir(const char *dir, int64_t from,
+                                         const struct dlog_reader_options *options,
+                                         struct dlog_reader **reader_out);
+
+/* It commits nothing. NULL is fine. */
 void dlog_reader_close(struct dlog_reader *reader);
 
 /*
@@ -568,6 +649,12 @@ void dlog_reader_close(struct dlog_reader *reader);
  *   DLOG_E_CLOSED        the log was closed
  *   DLOG_E_WOKEN         dlog_reader_wake() was called
  *   DLOG_E_IO, DLOG_E_NO_SPACE, DLOG_E_TOO_MANY_FILES, DLOG_E_UNSUPPORTED
+ *
+ * Of a reader of a directory also:
+ *
+ *   DLOG_E_NOT_FOUND     the log was deleted or moved
+ *   DLOG_E_TAKEN_BACK    records that it gave were cut off; it stays there until it is sought
+ *   DLOG_E_AGAIN         the files kept changing: call again
  */
 DLOG_MUST_CHECK int dlog_reader_next(struct dlog_reader *reader, int64_t timeout_ms,
                                      struct dlog_record *record_out);
@@ -587,6 +674,34 @@ DLOG_MUST_CHECK int dlog_reader_next_batch(struct dlog_reader *reader, int64_t t
  */
 DLOG_MUST_CHECK int dlog_reader_seek(struct dlog_reader *reader, int64_t offset);
 
+/* Go on at the first record whose timestamp is at least this. Errors as dlog_offset_for_time. */
+DLOG_MUST_CHECK int dlog_reader_seek_time(struct dlog_reader *reader, int64_t timestamp_ms);
+
+/*
+ * Go on at the last `count` records that the reader may give, or at the start if there are fewer.
+ * It counts records, not offsets, and reads them for that. Errors as dlog_reader_next.
+ */
+DLOG_MUST_CHECK int dlog_reader_seek_last(struct dlog_reader *reader, int64_t count);
+
+/*
+ * The record before the reader's offset; the reader moves to it, so dlog_reader_next() would give
+ * the same one. From DLOG_FROM_END on this reads the log backwards. It never waits. What the record
+ * points to is valid until the next call with this reader.
+ *
+ *   DLOG_E_END      there is none: the reader is at the start
+ *   DLOG_E_CORRUPT  the record before it is damaged, and the reader stays
+ *   others          as dlog_reader_next
+ */
+DLOG_MUST_CHECK int dlog_reader_previous(struct dlog_reader *reader,
+                                         struct dlog_record *record_out);
+
+/*
+ * The start of the log, and the end of what this reader may give now; either may be NULL. The end
+ * less dlog_reader_offset() is how far it lags. Errors as dlog_reader_next.
+ */
+DLOG_MUST_CHECK int dlog_reader_range(struct dlog_reader *reader, int64_t *start_out,
+                                      int64_t *end_out);
+
 /* The offset that the reader looks at next; -1 when the reader is NULL. */
 int64_t dlog_reader_offset(const struct dlog_reader *reader);
 
@@ -595,6 +710,42 @@ int64_t dlog_reader_offset(const struct dlog_reader *reader);
  * DLOG_E_WOKEN. Once for any number of calls.
  */
 void dlog_reader_wake(struct dlog_reader *reader);
+
+/* ---- positions: see NAMED READERS ---- */
+
+enum { DLOG_HERE = -3 };       /* after the last record that was given */
+enum { DLOG_COMMIT_SYNC = 1 }; /* the position survives a loss of power, too */
+
+/*
+ * Store that the reader is done with all records below `offset`, or DLOG_HERE. `flags` is 0 or
+ * DLOG_COMMIT_SYNC. Also works after the log was closed.
+ *
+ *   DLOG_E_INVAL         the reader has no name
+ *   DLOG_E_OUT_OF_RANGE  `offset` is past dlog_reader_offset()
+ *   DLOG_E_BROKEN        an earlier commit failed with DLOG_E_IO: open the reader again
+ *   DLOG_E_UNSUPPORTED, DLOG_E_IO, DLOG_E_NO_SPACE
+ */
+DLOG_MUST_CHECK int dlog_reader_commit(struct dlog_reader *reader, int64_t offset, unsigned flags);
+
+enum { DLOG_POSITION_DAMAGED = -2 };
+
+/* `name` is valid for the call; `offset` may be DLOG_POSITION_DAMAGED. False ends the list. */
+typedef bool dlog_position_fn(void *ctx, const char *name, int64_t offset);
+
+/*
+ * Call `each` for every named reader of the log in directory `dir`, open or not. Any process may.
+ *
+ *   DLOG_E_NOT_FOUND, DLOG_E_DENIED, DLOG_E_IO, DLOG_E_TOO_MANY_FILES
+ */
+DLOG_MUST_CHECK int dlog_position_list(const char *dir, dlog_position_fn *each, void *ctx);
+
+/*
+ * Forget a named reader, durably: retention no longer waits for it.
+ *
+ *   DLOG_E_BUSY  it is open
+ *   others       as dlog_position_list
+ */
+DLOG_MUST_CHECK int dlog_position_delete(const char *dir, const char *name);
 
 /* ---- questions ---- */
 

@@ -198,6 +198,17 @@ group. Without *--follow* it stops at what was the end when it began.
 	where the group was, and commits what it printed. *--from* is then *start* or
 	*end*, and for partitions of which the group has no offset.
 
+*--dir* _DIR_
+	Read the log in this directory from its files, while a program or a broker may be
+	writing it. There is no _TOPIC_ then; or _DIR_ is a broker's data directory, and
+	_TOPIC_ and *--partition* name the log. It prints durable records; of a replicating
+	broker, those below the high watermark. Records of aborted transactions are
+	included. *--group* names a position that is kept in the log's directory and that
+	the broker knows nothing of.
+
+*--written*
+	With *--dir*: also records that a crash or another leader may still take back.
+
 *-p, --partition* _N_
 	Only this partition.
 

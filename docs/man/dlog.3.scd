@@ -18,10 +18,13 @@ back in order, from an offset or a time. What was acknowledged as durable
 survives *kill -9* and the loss of power; damage on the disk is found and
 reported, never returned as data.
 
+It is no server and no database. One process writes a log; other processes on the
+machine may read it. C++ programs may include _dlog.hpp_ instead.
+
 Words: a _record_ has a key, a value, a timestamp and headers. A _log_ is a
 directory of segment files. An _environment_ is a directory of logs and what they
 share: a lock file and one thread, the flusher. A _reader_ is a place in a log
-that moves forward.
+that moves forward or back.
 
 The functions are on these pages:
 
@@ -32,7 +35,8 @@ The functions are on these pages:
 	append one record, many, or with a callback; flush and sync
 
 *dlog_reader_open*(3)
-	read from an offset, from a time, at the end; wait for more
+	read from an offset, from a time, at the end, backwards; wait for more; read from
+	another process; positions that last
 
 *dlog_stats*(3)
 	offsets and statistics; trim, compact, verify
@@ -68,7 +72,7 @@ All functions of an environment and a log may be called from any thread, until
 the call that closes it begins. A reader belongs to one thread at a time; only
 *dlog_reader_wake* may be called beside it. Callbacks of *dlog_append_async* run
 on the flusher; they may call everything but *dlog_close* and *dlog_env_close*.
-Nothing may be called from a signal handler. In a child after *fork*(2) every
+No callback may throw an exception. Nothing may be called from a signal handler. In a child after *fork*(2) every
 function returns DLOG_E_FORKED.
 
 # ERRORS
@@ -114,6 +118,8 @@ is a text. Outputs are written on success only.
 :  opened by the parent of this process
 |  DLOG_E_WOKEN
 :  *dlog_reader_wake* was called
+|  DLOG_E_TAKEN_BACK
+:  a broker cut off records that were read
 
 # FILES
 

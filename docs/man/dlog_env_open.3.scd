@@ -73,6 +73,14 @@ options.report_size = sizeof(why);
 
 _report_ gets a sentence that says what went wrong and where when opening fails.
 
+# RETENTION
+
+_retention_bytes_ and _retention_ms_ each limit a log by themselves: segments then take a
+sixteenth of the limit. A record whose timestamp is not in milliseconds since 1970 ages
+from its arrival. With _keep_unread_bytes_, retention keeps what a named reader has not
+committed, until the log has that size or the disk is full. _pack_bytes_ is the size to
+which a slow writer's small batches are merged later; 0 turns that off.
+
 # ERRORS
 
 DLOG_E_BUSY when another process or handle has it open; DLOG_E_NOT_FOUND and

@@ -67,3 +67,6 @@ extern const struct cli_command cli_log_verify;
 
 /* dlog consume with --group. */
 int cli_consume_group(struct cli *cli);
+
+/* dlog consume with --dir. */
+int cli_consume_dir(struct cli *cli);

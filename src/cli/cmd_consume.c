@@ -11,6 +11,7 @@
 #include "cli/cli_show.h"
 #include "cli/cli_stop.h"
 #include "cli/cmd.h"
+#include "cli/cmd_consume_wish.h"
 
 /*
  * dlog consume: partitions read by assignment, without a group.
@@ -39,6 +40,8 @@ static const struct cli_property PROPERTIES[] = {
 
 static const struct cli_option OPTIONS[] = {
     {"group", 'g', "GROUP", "join this consumer group and resume at its committed offsets"},
+    {"dir", 0, "DIR", "read the log in this directory, not through a broker"},
+    {"written", 0, NULL, "with --dir: also records that are not durable or committed yet"},
     {"partition", 'p', "N", "read only this partition (default: all)"},
     {"from", 'o', "PLACE", "where to begin: an offset, -COUNT or a time (default start)"},
     {"until", 'u', "PLACE", "stop before this place (default end)"},
@@ -69,12 +72,8 @@ struct consume {
     struct cli_stop stop;
     struct vec parts;  /* struct part */
     size_t open_count; /* parts not done */
-    struct cli_place from;
-    struct cli_place until;
-    int32_t partition; /* or -1 */
-    int64_t count_max; /* or -1 */
+    struct cli_consume_wish wish;
     int64_t count;
-    bool follow;
     struct cli_message_printing printing;
     struct buf out;
     struct cli_count progress;
@@ -92,39 +91,9 @@ static int64_t clock_ms(clockid_t clock)
 
 static enum err options_read(struct consume *c, struct report *report)
 {
-    const struct cli_args *args = c->cli->args;
-    struct cli_range partition_range = {0, INT32_MAX};
-    struct cli_range count_range = {1, INT64_MAX};
-    int64_t partition = -1;
-    struct cli_place start = {.kind = CLI_PLACE_START}, end = {.kind = CLI_PLACE_END};
-    enum err e;
+    enum err e = cli_consume_read_wish(c->cli, &c->wish, report);
 
-    c->count_max = -1;
-    c->follow = cli_args_has(args, "follow");
-    e = cli_args_i64(args, "partition", partition_range, &partition, report);
-    c->partition = (int32_t)partition;
-    if (e == E_OK)
-        e = cli_args_i64(args, "count", count_range, &c->count_max, report);
-    if (e == E_OK)
-        e = cli_place_read(c->cli, "from", start, &c->from, report);
-    if (e == E_OK)
-        e = cli_place_read(c->cli, "until", end, &c->until, report);
-    if (e != E_OK)
-        return e;
-    if (c->follow && cli_args_has(args, "exit-at-end"))
-        report_set(report, "--follow and --exit-at-end exclude each other");
-    else if (c->follow && cli_args_has(args, "until"))
-        report_set(report, "--follow and --until exclude each other");
-    else if (c->from.kind == CLI_PLACE_SHIFT && c->from.value >= 0)
-        report_set(report, "--from %s: a COUNT is negative, such as -5 for the last five records",
-                   cli_args_get(args, "from"));
-    else if (c->from.kind == CLI_PLACE_TIME && c->until.kind == CLI_PLACE_TIME &&
-             c->until.value <= c->from.value)
-        report_set(report, "--until %s is not later than --from %s", cli_args_get(args, "until"),
-                   cli_args_get(args, "from"));
-    else
-        return cli_message_printing_read(c->cli, &c->printing, report);
-    return E_INVAL;
+    return e == E_OK ? cli_message_printing_read(c->cli, &c->printing, report) : e;
 }
 
 /* First contact: which partitions there are. */
@@ -141,13 +110,13 @@ static enum err parts_find(struct consume *c, struct report *report)
     for (int i = 0; e == E_OK && i < count; i++) {
         struct part part = {.id = metadata->topics[0].partitions[i].id};
 
-        if (c->partition < 0 || c->partition == part.id)
+        if (c->wish.partition < 0 || c->wish.partition == part.id)
             e = vec_push(&c->parts, &part);
     }
     rd_kafka_metadata_destroy(metadata);
     if (e == E_OK && c->parts.count == 0) {
         report_set(report, "topic %s has no partition %d: there are %d, from 0", c->name,
-                   c->partition, count);
+                   c->wish.partition, count);
         e = E_NOT_FOUND;
     }
     return e;
@@ -212,18 +181,20 @@ static enum err from_check(const struct consume *c, struct report *report)
     const struct part *part = vec_at(&c->parts, 0);
     bool is_beyond = true;
 
-    if (c->from.kind != CLI_PLACE_OFFSET)
+    if (c->wish.from.kind != CLI_PLACE_OFFSET)
         return E_OK;
-    if (c->partition >= 0 && (c->from.value < part->first || c->from.value > part->end)) {
+    if (c->wish.partition >= 0 &&
+        (c->wish.from.value < part->first || c->wish.from.value > part->end)) {
         report_set(report, "%s/%d has no offset %lld: it holds %lld up to %lld", c->name, part->id,
-                   (long long)c->from.value, (long long)part->first, (long long)part->end);
+                   (long long)c->wish.from.value, (long long)part->first, (long long)part->end);
         return E_OUT_OF_RANGE;
     }
     for (size_t i = 0; i < c->parts.count; i++)
-        is_beyond = is_beyond && c->from.value > ((const struct part *)vec_at(&c->parts, i))->end;
+        is_beyond =
+            is_beyond && c->wish.from.value > ((const struct part *)vec_at(&c->parts, i))->end;
     if (is_beyond)
         cli_note(c->cli, "no partition of %s has come to offset %lld; a time is @%lld", c->name,
-                 (long long)c->from.value, (long long)c->from.value);
+                 (long long)c->wish.from.value, (long long)c->wish.from.value);
     return E_OK;
 }
 
@@ -235,21 +206,21 @@ static enum err parts_place(struct consume *c, struct report *report)
 
     if (e == E_OK)
         e = parts_ask(c, RD_KAFKA_OFFSET_END, offsetof(struct part, end), report);
-    if (e == E_OK && c->from.kind == CLI_PLACE_TIME)
-        e = parts_ask(c, c->from.value, at_time, report);
+    if (e == E_OK && c->wish.from.kind == CLI_PLACE_TIME)
+        e = parts_ask(c, c->wish.from.value, at_time, report);
     if (e == E_OK)
         e = from_check(c, report);
     for (size_t i = 0; e == E_OK && i < c->parts.count; i++) {
         struct part *part = vec_at(&c->parts, i);
 
-        part->start = place_offset(&c->from, part);
+        part->start = place_offset(&c->wish.from, part);
     }
-    if (e == E_OK && c->until.kind == CLI_PLACE_TIME)
-        e = parts_ask(c, c->until.value, at_time, report);
+    if (e == E_OK && c->wish.until.kind == CLI_PLACE_TIME)
+        e = parts_ask(c, c->wish.until.value, at_time, report);
     for (size_t i = 0; e == E_OK && i < c->parts.count; i++) {
         struct part *part = vec_at(&c->parts, i);
 
-        part->end = place_offset(&c->until, part);
+        part->end = place_offset(&c->wish.until, part);
     }
     return e;
 }
@@ -264,7 +235,7 @@ static enum err parts_start(struct consume *c, struct report *report)
         struct part *part = vec_at(&c->parts, i);
 
         part->done = true; /* until it is started */
-        if (!c->follow && part->start >= part->end)
+        if (!c->wish.follow && part->start >= part->end)
             continue;
         if (rd_kafka_consume_start_queue(c->topic, part->id, part->start, c->queue) != 0) {
             report_set(report, "read %s/%d: %s", c->name, part->id,
@@ -305,10 +276,10 @@ static enum err message_take(struct consume *c, const rd_kafka_message_t *messag
     struct part *part = part_find(c, message->partition);
     enum err e;
 
-    if (part == NULL || part->done || c->count == c->count_max)
+    if (part == NULL || part->done || c->count == c->wish.count_max)
         return E_OK;
     if (message->err == RD_KAFKA_RESP_ERR__PARTITION_EOF) {
-        if (!c->follow && message->offset >= part->end)
+        if (!c->wish.follow && message->offset >= part->end)
             part_finish(c, part);
         return E_OK;
     }
@@ -317,7 +288,7 @@ static enum err message_take(struct consume *c, const rd_kafka_message_t *messag
                    rd_kafka_message_errstr(message));
         return E_IO;
     }
-    if (!c->follow && message->offset >= part->end) {
+    if (!c->wish.follow && message->offset >= part->end) {
         part_finish(c, part);
         return E_OK;
     }
@@ -328,7 +299,7 @@ static enum err message_take(struct consume *c, const rd_kafka_message_t *messag
         return e;
     }
     c->count++;
-    if (!c->follow && message->offset + 1 >= part->end)
+    if (!c->wish.follow && message->offset + 1 >= part->end)
         part_finish(c, part);
     return E_OK;
 }
@@ -365,15 +336,15 @@ static enum err batches_take(struct consume *c, struct report *report)
     c->heard_ms = clock_ms(CLOCK_MONOTONIC);
     if (!c->cli->out_terminal) /* there one sees the records */
         c->progress = (struct cli_count){.cli = c->cli, .what = c->name};
-    for (size_t i = 0; i < c->parts.count && !c->follow; i++) {
+    for (size_t i = 0; i < c->parts.count && !c->wish.follow; i++) {
         const struct part *part = vec_at(&c->parts, i);
 
         c->whole += part->end > part->start ? part->end - part->start : 0;
     }
-    while (e == E_OK && c->open_count > 0 && c->count != c->count_max &&
+    while (e == E_OK && c->open_count > 0 && c->count != c->wish.count_max &&
            !cli_stop_is_asked(&c->stop)) {
         e = batch_take(c, messages, report);
-        if (e == E_OK && !c->follow && cli_client_is_down(c->client) &&
+        if (e == E_OK && !c->wish.follow && cli_client_is_down(c->client) &&
             clock_ms(CLOCK_MONOTONIC) - c->heard_ms > LOST_MS_MAX) {
             report_set(report, "lost contact with %s after %lld records", c->cli->broker,
                        (long long)c->count);
@@ -411,6 +382,14 @@ static int consume_run(struct cli *cli)
     struct report report = {0};
     enum err e;
 
+    if (cli_args_has(cli->args, "dir"))
+        return cli_consume_dir(cli);
+    if (cli_args_has(cli->args, "written") || cli_args_word_count(cli->args) == 0) {
+        report_set(&report, "%s",
+                   cli_args_has(cli->args, "written") ? "--written needs --dir"
+                                                      : "TOPIC is missing");
+        return cli_usage_error(cli, &report);
+    }
     if (cli_args_has(cli->args, "group"))
         return cli_consume_group(cli);
     c.name = cli_args_word(cli->args, 0);
@@ -441,7 +420,7 @@ static int consume_run(struct cli *cli)
 const struct cli_command cli_consume = {
     .verb = "consume",
     .arguments = "TOPIC",
-    .words_min = 1,
+    .words_min = 0, /* with --dir */
     .words_max = 1,
     .summary = "print records",
     .notes =
@@ -458,11 +437,15 @@ const struct cli_command cli_consume = {
         "With --group, --from is start or end, and counts for partitions of which the group has "
         "no\n"
         "offset; what was printed is committed.\n\n"
+        "With --dir there is no TOPIC, or the directory is the broker's data directory and\n"
+        "--partition says which. --group then names a position that is kept in the log's "
+        "directory.\n\n"
         "Examples:\n"
         "  dlog consume orders --from -10m --follow\n"
         "  dlog consume orders --from 'yesterday 14:00' --until 'yesterday 15:00'\n"
         "  dlog consume orders --partition 0 --from 1000 --count 5 --json\n"
-        "  dlog consume orders --group billing --follow\n",
+        "  dlog consume orders --group billing --follow\n"
+        "  dlog consume --dir dlog-data/orders-0 --from -5 --follow\n",
     .options = OPTIONS,
     .run = consume_run,
 };

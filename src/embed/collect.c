@@ -221,6 +221,8 @@ static enum err write_sealed(struct dlog *log)
     struct log_appended appended;
     enum err e = log_append(log->engine, &append, &appended);
 
+    if (e == E_NO_SPACE && embed_retain_makes_room(log))
+        e = log_append(log->engine, &append, &appended);
     embed_disk_look(log);
     if (e != E_OK)
         return e;

@@ -47,7 +47,7 @@ struct dlog_env {
     struct os_mutex life;
     int users; /* open logs and running calls; guarded by life, as the next */
     bool wants_close;
-    char *path; /* absolute, to open the root again */
+    char *path; /* absolute: to open the root again, and for named readers */
 
     dlog_trace_fn *trace;
     void *trace_ctx;
@@ -276,6 +276,9 @@ int embed_disk_pause(struct dlog *log);
 
 /* Run retention and the engine's other background work now, and trace what it dropped. */
 NODISCARD enum err embed_retain(struct dlog *log);
+
+/* The disk has refused a write: give up what named readers keep. True: there is room now. */
+bool embed_retain_makes_room(struct dlog *log);
 
 /* After a write of records whose largest timestamp is this. */
 void embed_retain_written(struct dlog *log, int64_t max_timestamp);

@@ -263,6 +263,8 @@ enum err embed_env_open_dir(const char *dir, const struct dlog_options *options,
     if (e == E_OK)
         e = lock_outer(env, dir, report);
     if (e == E_OK)
+        e = keep_path(env, dir);
+    if (e == E_OK)
         e = start(env, report);
     if (e != E_OK) {
         embed_env_close(env);

@@ -27,6 +27,7 @@ static const char *const TEXTS[] = {
     [DLOG_E_TOO_MANY_FILES] = "too many open files",
     [DLOG_E_FORKED] = "opened by the parent of this process",
     [DLOG_E_WOKEN] = "woken by the program",
+    [DLOG_E_TAKEN_BACK] = "the writer has cut off records that were read",
 };
 
 const char *dlog_strerror(int err)
@@ -79,6 +80,8 @@ int embed_err(enum err e)
         return DLOG_E_WOKEN;
     case E_OUT_OF_RANGE:
         return DLOG_E_OUT_OF_RANGE;
+    case E_FENCED: /* of a tail */
+        return DLOG_E_TAKEN_BACK;
     case E_TOO_MANY_FILES:
         return DLOG_E_TOO_MANY_FILES;
     default: /* of the protocol and of producers: nothing here makes them */

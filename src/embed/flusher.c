@@ -105,7 +105,8 @@ static void maintain(struct dlog *log, int64_t now_ms)
     /* Files that were used since the last time stay open until the next; then it can wait. */
     log->maintain_ms = log->is_unused ? INT64_MAX : now_ms + log->env->maintain_ms;
     log->is_unused = true;
-    if (log->options.retention_ms >= 0 && log_size_bytes(log->engine) > 0 && e != E_BROKEN)
+    if ((log->options.retention_ms >= 0 || log_is_over_size(log->engine)) &&
+        log_size_bytes(log->engine) > 0 && e != E_BROKEN)
         log->maintain_ms = now_ms + log->env->maintain_ms;
     embed_pack_look(log, now_ms);
 }

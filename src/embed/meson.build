@@ -1,5 +1,6 @@
 module_sources = files(
   'append.c',
+  'back.c',
   'cache.c',
   'care.c',
   'closed.c',
@@ -10,8 +11,10 @@ module_sources = files(
   'errors.c',
   'files.c',
   'flusher.c',
+  'follow.c',
   'log.c',
   'long.c',
+  'named.c',
   'next.c',
   'options.c',
   'pack.c',

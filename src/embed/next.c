@@ -98,6 +98,8 @@ static enum err fetch_range(struct dlog_reader *r, int64_t until_ms, bool in_dou
     enum err e;
 
     embed_reader_forget(r);
+    if (r->follow != NULL)
+        return embed_follow_fetch(r, until_ms);
     if (r->is_sought && embed_walk_cached(r))
         return E_OK;
     e = wait_range(r, until_ms, in_doubt, &range);
@@ -115,16 +117,11 @@ static enum err fetch_range(struct dlog_reader *r, int64_t until_ms, bool in_dou
         r->frame_offset = range.base_offset;
         r->end_offset = range.end_offset;
         r->has_gaps = range.has_gaps;
-        r->is_sought &= r->log->format == LOG_FORMAT_BATCH;
+        r->is_sought &= r->format == LOG_FORMAT_BATCH;
     }
     os_file_unref(range.file);
     end_reading(r->log);
     return e;
-}
-
-static bool is_wrong(enum err e)
-{
-    return e == E_CORRUPT || e == E_TRUNCATED || e == E_TOO_BIG || e == E_UNSUPPORTED;
 }
 
 /*
@@ -135,7 +132,7 @@ static enum err fetch(struct dlog_reader *r, int64_t until_ms, bool *in_doubt)
 {
     enum err e = fetch_range(r, until_ms, *in_doubt);
 
-    if (!is_wrong(e) || *in_doubt)
+    if (!embed_is_wrong(e) || *in_doubt || r->follow != NULL)
         return e;
     *in_doubt = true;
     return fetch_range(r, until_ms, true);
@@ -145,22 +142,20 @@ static int64_t end_of_wait(const struct dlog_reader *r, int64_t timeout_ms)
 {
     int64_t until_ms;
 
-    if (timeout_ms < 0 ||
-        __builtin_add_overflow(os_mono_ms(r->log->env->os), timeout_ms, &until_ms))
+    if (timeout_ms < 0 || __builtin_add_overflow(os_mono_ms(r->os), timeout_ms, &until_ms))
         return INT64_MAX;
     return until_ms;
 }
 
-/* Records of the buffer, or of what is read, or of what comes in time. */
-static enum err walk_or_wait(struct dlog_reader *r, int64_t timeout_ms,
-                             struct dlog_record *records_out, size_t max, size_t *count_out)
+enum err embed_reader_walk(struct dlog_reader *r, int64_t timeout_ms,
+                           struct dlog_record *records_out, size_t max, size_t *count_out)
 {
     int64_t until_ms = -1;
     bool in_doubt = false;
     enum err e;
 
     while ((e = embed_walk(r, records_out, max, count_out)) != E_OK) {
-        if (e != E_NOT_FOUND && (in_doubt || !is_wrong(e)))
+        if (e != E_NOT_FOUND && (in_doubt || !embed_is_wrong(e)))
             break;
         in_doubt |= e != E_NOT_FOUND;
         if (timeout_ms != 0 && until_ms < 0)
@@ -174,14 +169,26 @@ static enum err walk_or_wait(struct dlog_reader *r, int64_t timeout_ms,
     return e;
 }
 
+static inline bool is_closed(const struct dlog_reader *r)
+{
+    return atomic_load_explicit(r->is_closed, memory_order_relaxed);
+}
+
+int embed_reader_check(const struct dlog_reader *r)
+{
+    if (r == NULL)
+        return DLOG_E_INVAL;
+    if (os_fork_mark_is_child(r->mark))
+        return DLOG_E_FORKED;
+    return is_closed(r) ? DLOG_E_CLOSED : DLOG_OK;
+}
+
 static int check(struct dlog_reader *r, int64_t timeout_ms, const void *out)
 {
-    if (r == NULL || out == NULL || timeout_ms < -1)
-        return DLOG_E_INVAL;
-    if (embed_is_forked(r->log->env))
-        return DLOG_E_FORKED;
-    if (embed_is_closed(r->log))
-        return DLOG_E_CLOSED;
+    int err = out == NULL || timeout_ms < -1 ? DLOG_E_INVAL : embed_reader_check(r);
+
+    if (err != DLOG_OK)
+        return err;
     return atomic_exchange(&r->is_woken, false) ? DLOG_E_WOKEN : DLOG_OK;
 }
 
@@ -199,7 +206,8 @@ __attribute__((noinline)) static int next_slowly(struct dlog_reader *reader, int
     size_t count;
 
     if (err == DLOG_OK && reader->next == reader->ready_end) {
-        err = embed_err(walk_or_wait(reader, timeout_ms, reader->ready, reader->ready_max, &count));
+        err = embed_err(
+            embed_reader_walk(reader, timeout_ms, reader->ready, reader->ready_max, &count));
         if (err == DLOG_OK) {
             reader->next = reader->ready;
             reader->ready_end = reader->ready + count;
@@ -214,9 +222,9 @@ __attribute__((noinline)) static int next_slowly(struct dlog_reader *reader, int
 int dlog_reader_next(struct dlog_reader *reader, int64_t timeout_ms, struct dlog_record *record_out)
 {
     if (reader == NULL || record_out == NULL || timeout_ms < -1 ||
-        reader->next == reader->ready_end || embed_is_closed(reader->log) ||
+        reader->next == reader->ready_end || is_closed(reader) ||
         atomic_load_explicit(&reader->is_woken, memory_order_relaxed) ||
-        !os_fork_mark_is_own(reader->log->env->mark))
+        !os_fork_mark_is_own(reader->mark))
         return next_slowly(reader, timeout_ms, record_out);
     give_ready(reader, record_out);
     return DLOG_OK;
@@ -235,7 +243,7 @@ int dlog_reader_next_batch(struct dlog_reader *reader, int64_t timeout_ms,
     while (count < count_max && reader->next < reader->ready_end)
         give_ready(reader, &records_out[count++]);
     if (count == 0) {
-        err = embed_err(walk_or_wait(reader, timeout_ms, records_out, count_max, &count));
+        err = embed_err(embed_reader_walk(reader, timeout_ms, records_out, count_max, &count));
         if (err != DLOG_OK)
             return err;
         reader->offset = records_out[count - 1].offset + 1;

@@ -222,6 +222,7 @@ enum err embed_options(const struct dlog_options *from, struct dlog_options *to_
         {"index_bytes", to.index_bytes, INDEX_BYTES_MIN, INT32_MAX},
         {"retention_ms", to.retention_ms, -1, MS_MAX},
         {"retention_bytes", to.retention_bytes, -1, INT64_MAX},
+        {"keep_unread_bytes", to.keep_unread_bytes, -1, INT64_MAX},
         {"pack_bytes", to.pack_bytes, to.pack_bytes == 0 ? 0 : LOG_PACK_BYTES_MIN, PACK_BYTES_MAX},
     };
 
@@ -245,7 +246,8 @@ enum err embed_reader_options(const struct dlog_reader_options *from,
 
     if (e != E_OK)
         return e;
-    if (to.buffer_bytes == 0 || to.buffer_bytes > BATCH_BUILDER_SIZE_MAX)
+    if (to.buffer_bytes == 0 || to.buffer_bytes > BATCH_BUILDER_SIZE_MAX ||
+        (to.durable_only && to.sees_written))
         return E_INVAL;
     *to_out = to;
     return E_OK;

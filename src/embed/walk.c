@@ -64,7 +64,8 @@ static enum err begin_batch(struct dlog_reader *r)
         return e;
     rest.size = batch_total_size(&h);
     buf_clear(&r->unpack);
-    e = is_next(r, &h) ? batch_check_crc(rest) : E_CORRUPT;
+    if (r->follow == NULL) /* a tail has done that */
+        e = is_next(r, &h) ? batch_check_crc(rest) : E_CORRUPT;
     if (e == E_OK && batch_is_control(&h)) {
         r->it = (struct record_iter){0}; /* no records for anybody */
     } else if (e == E_OK) {
@@ -233,7 +234,7 @@ enum err embed_walk(struct dlog_reader *r, struct dlog_record *records_out, size
     enum err e;
 
     vec_clear(&r->headers);
-    e = r->log->format == LOG_FORMAT_MESSAGE ? walk_messages(r, &gift) : walk_batches(r, &gift);
+    e = r->format == LOG_FORMAT_MESSAGE ? walk_messages(r, &gift) : walk_batches(r, &gift);
     if (e == E_NOMEM) /* a record may be missing: again from r->offset */
         return e;
     point_to_headers(r, &gift);

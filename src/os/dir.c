@@ -511,8 +511,7 @@ static int take_lock(int fd)
     return failed != 0 && errno == EINVAL ? 0 : failed; /* a system that lacks them */
 }
 
-/* Whoever had the lock may have removed its file before it gave it back. */
-static bool is_named(int at, const char *name, int fd)
+bool os_is_named(int at, const char *name, int fd)
 {
     struct stat named, opened;
 
@@ -520,7 +519,7 @@ static bool is_named(int at, const char *name, int fd)
            named.st_ino == opened.st_ino && named.st_dev == opened.st_dev;
 }
 
-/* The file that is called `name`, locked. */
+/* The file that is called `name`, locked. Its last holder may have removed it meanwhile. */
 static enum err lock_file(int at, const char *name, int *fd_out)
 {
     for (;;) {
@@ -531,7 +530,7 @@ static enum err lock_file(int at, const char *name, int *fd_out)
             return os_err_from_errno(errno);
         if (take_lock(fd) != 0)
             e = errno == EWOULDBLOCK || errno == EACCES ? E_BUSY : os_err_from_errno(errno);
-        if (e == E_OK && is_named(at, name, fd)) {
+        if (e == E_OK && os_is_named(at, name, fd)) {
             *fd_out = fd;
             return E_OK;
         }

@@ -265,6 +265,33 @@ void os_file_forget(struct os_file *file, int64_t pos, int64_t size)
     (void)posix_fadvise(file->fd, pos, size, POSIX_FADV_DONTNEED);
 }
 
+bool os_file_is_named(struct os_file *file, struct os_dir *dir, const char *name)
+{
+    return os_is_named(dir->fd, name, file->fd);
+}
+
+enum err os_file_claim(struct os_file *file, int64_t pos)
+{
+    struct flock byte = {.l_type = F_RDLCK, .l_whence = SEEK_SET, .l_start = pos, .l_len = 1};
+
+    return fcntl(file->fd, F_OFD_SETLK, &byte) == 0 ? E_OK : os_err_from_errno(errno);
+}
+
+enum err os_file_find_claim(struct os_file *file, int64_t from, int64_t end, int64_t *pos_out)
+{
+    struct flock range = {
+        .l_type = F_WRLCK, .l_whence = SEEK_SET, .l_start = from, .l_len = end - from};
+
+    if (from >= end) /* a length of 0 would mean all that follows */
+        return E_NOT_FOUND;
+    if (fcntl(file->fd, F_OFD_GETLK, &range) != 0)
+        return os_err_from_errno(errno);
+    if (range.l_type == F_UNLCK)
+        return E_NOT_FOUND;
+    *pos_out = range.l_start > from ? range.l_start : from;
+    return E_OK;
+}
+
 int os_file_descriptor(const struct os_file *file)
 {
     return file->fd;

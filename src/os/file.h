@@ -85,5 +85,20 @@ bool os_file_is_in_memory(struct os_file *file, int64_t pos, int64_t size);
  */
 void os_file_forget(struct os_file *file, int64_t pos, int64_t size);
 
+/* Does `name` in `dir` still lead to this file? False also when that cannot be told. */
+bool os_file_is_named(struct os_file *file, struct os_dir *dir, const char *name);
+
+/*
+ * Claims: how a process that may only read a file tells another one that it is there. A claim is a
+ * shared lock on one byte (F_OFD_SETLK), which need not exist. It excludes nobody, and ends when
+ * the file is closed or the process ends.
+ *
+ * os_file_find_claim() gives any claim in [from, end) that was made through another os_file; a
+ * foreign lock on a longer range counts as a claim on each of its bytes. E_NOT_FOUND: none.
+ */
+NODISCARD enum err os_file_claim(struct os_file *file, int64_t pos);
+NODISCARD enum err os_file_find_claim(struct os_file *file, int64_t from, int64_t end,
+                                      int64_t *pos_out);
+
 /* The descriptor, for sendfile in src/net; -1 in a simulation. */
 int os_file_descriptor(const struct os_file *file);

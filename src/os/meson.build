@@ -12,4 +12,5 @@ module_sources = files(
   'sync_all.c',
   'thread.c',
   'usage.c',
+  'watch.c',
 )

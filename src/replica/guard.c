@@ -6,6 +6,7 @@
 #include "os/os.h"
 #include "replica/hang.h"
 #include "replica/manager_priv.h"
+#include "storage/log_committed.h"
 #include "storage/log_guard.h"
 #include "trace/trace.h"
 
@@ -17,6 +18,7 @@ struct replica_guard {
     struct loop *loop;
     struct loop_timer timer;
     struct replica_hang hang;
+    struct vec claims; /* of int64_t: of readers in other processes, at the last look */
     bool is_short;
     bool is_awake;             /* the node has begun to serve: there is time for what can wait */
     enum log_disk_level *told; /* of each root; NULL: another shard traces */
@@ -90,6 +92,25 @@ static enum log_disk_level look(struct replica_guard *g)
     return worst;
 }
 
+static bool serve(void *ctx, struct partition *p)
+{
+    log_serve_readers(partition_log(p), ctx, partition_high_watermark(p));
+    return true;
+}
+
+/* Programs that read our files ask for high watermarks: see storage/log_committed.h. */
+static void serve_readers(struct replica_guard *g)
+{
+    const struct replica_roots *roots = g->options->roots;
+    bool had_readers = g->claims.count > 0;
+
+    vec_clear(&g->claims);
+    for (size_t i = 0; i < roots->count; i++)
+        log_root_find_readers(roots->roots[i], &g->claims);
+    if (had_readers || g->claims.count > 0)
+        partition_each(g->options->shard, serve, &g->claims);
+}
+
 static void on_timer(struct loop_timer *timer)
 {
     struct replica_guard *g = LIST_ENTRY(timer, struct replica_guard, timer);
@@ -106,6 +127,7 @@ static void on_timer(struct loop_timer *timer)
     g->is_short = look(g) >= LOG_DISK_WARN;
     for (size_t i = 0; g->told != NULL && was_awake && i < roots->count; i++)
         log_root_ballast(roots->roots[i]);
+    serve_readers(g);
     g->is_awake = true;
     if (g->is_short && !was_short)
         g->events.on_short(g->events.ctx);
@@ -124,6 +146,7 @@ enum err replica_guard_open(const struct replica_manager_options *options,
     g->events = *events;
     g->loop = replica_shard_loop(options->shard);
     g->timer.fire = on_timer;
+    vec_init(&g->claims, sizeof(int64_t), LOG_CLAIMS_MAX);
     replica_hang_init(&g->hang, options->roots, options->config, options->trace);
     if (options->shard_index == 0) {
         g->told = mem_alloc_zero(options->roots->count * sizeof(*g->told));
@@ -142,6 +165,7 @@ void replica_guard_close(struct replica_guard *g)
     if (g == NULL)
         return;
     loop_timer_stop(g->loop, &g->timer);
+    vec_release(&g->claims);
     mem_free(g->told);
     mem_free(g);
 }

@@ -9,7 +9,8 @@ struct replica_manager_options;
 /*
  * Guard: looks at the disks of the roots now and then (storage/log_guard.h). The one of shard 0
  * asks the file systems and traces every change of a level; each tells its manager when space
- * gets short anywhere, so that it makes some, and when a disk hangs.
+ * gets short anywhere, so that it makes some, and when a disk hangs. Each also looks for readers in
+ * other processes.
  *
  * Owner: the manager; the shard's loop.
  */

@@ -3,6 +3,7 @@
 #include "base/mem.h"
 #include "replica/alter_priv.h"
 #include "replica/partition_priv.h"
+#include "storage/log_committed.h"
 #include "trace/trace.h"
 
 /*
@@ -146,6 +147,7 @@ static enum err leader_begin(struct partition *p, int32_t self)
 
     if (l == NULL)
         return E_NOMEM;
+    log_root_replicate(p->root);
     l->partition = p;
     l->timer.fire = on_timer;
     list_init(&l->doubted);
@@ -212,6 +214,7 @@ static enum err follow(struct partition *p, const struct partition_state *state)
     if (p->role == PARTITION_LEADS) {
         partition_fail(p, E_NOT_LEADER);
         partition_leader_end(p);
+        log_root_replicate(p->root);
         p->role = PARTITION_FOLLOWS;
     }
     if (state->leader_epoch > p->leader_epoch)

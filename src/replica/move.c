@@ -7,6 +7,7 @@
 #include "replica/manager_priv.h"
 #include "replica/partition_priv.h"
 #include "replica/throttle.h"
+#include "storage/log_committed.h"
 
 /*
  * A partition goes to another directory of log.dirs while it is used (KIP-113).
@@ -207,6 +208,8 @@ static enum err change_over(struct replica_move *move, struct replica_entry *ent
         e = log_begin_epoch(to, log_latest_epoch(from));
     if (e == E_OK && log_start_offset(from) > log_start_offset(to))
         e = log_delete_before(to, log_start_offset(from));
+    if (p->leader != NULL || p->role == PARTITION_FOLLOWS)
+        log_root_replicate(replica_roots_at(m->options.roots, move->root));
     if (e == E_OK)
         e = log_replace(from, to, &move->old);
     if (e != E_OK)

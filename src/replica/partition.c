@@ -11,6 +11,7 @@
 #include "replica/partition_priv.h"
 #include "storage/care/log_compact.h"
 #include "storage/care/log_repair.h"
+#include "storage/log_committed.h"
 #include "storage/log_guard.h"
 #include "storage/log_pulse.h"
 #include "trace/trace.h"
@@ -95,6 +96,7 @@ void partition_advance(struct partition *p)
     if (is_broken)
         partition_fail(p, E_BROKEN);
     if (p->high_watermark != before || p->last_stable_offset != stable_offset(p)) {
+        log_note_committed(p->log, p->high_watermark);
         p->last_stable_offset = stable_offset(p);
         list_splice_back(&p->shard->fired, &p->watches);
         if (p->replicas_want_news)
@@ -422,6 +424,8 @@ void partition_open_run(struct partition_opening *opening)
                             .wall_ms = os_earliest_ms(loop_os(p->shard->options.loop))};
 
     snprintf(name, sizeof(name), "%s-%d", p->topic, (int)p->id.index);
+    if (opening->open.is_replicated)
+        log_root_replicate(open.root);
     opening->err = log_open(&open, &p->log, &opening->recovery, &opening->report);
     if (opening->err == E_OK)
         opening->err = own_log(p->log, &opening->open, &opening->report);

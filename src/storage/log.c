@@ -52,6 +52,7 @@ void log_free(struct log *log)
     producer_release(&log->producers);
     os_lock_release(log->lock);
     log_synced_close(log);
+    os_file_unref(log->committed.file);
     mem_free(log->name);
     mem_free(log);
 }

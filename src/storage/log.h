@@ -464,6 +464,9 @@ NODISCARD enum err log_delete_before(struct log *log, int64_t offset);
 /* Background work that is due: roll by age, retention below `limit_offset`, deleting files. */
 NODISCARD enum err log_maintain(struct log *log, int64_t limit_offset, int64_t wall_ms);
 
+/* Where the log would begin without the whole segments that make it larger than `size_bytes`. */
+int64_t log_start_within(const struct log *log, int64_t size_bytes);
+
 /* Would retention_bytes drop a segment now? */
 bool log_is_over_size(const struct log *log);
 

@@ -44,7 +44,8 @@ int log_count_files(const struct log *log)
 {
     bool is_active_open = log_segment_count(log) > 0 && log_active(log)->file != NULL;
 
-    return SEALED_FILES * log->open_sealed_count + is_active_open + (log->synced_file != NULL);
+    return SEALED_FILES * log->open_sealed_count + is_active_open + (log->synced_file != NULL) +
+           (log->committed.file != NULL);
 }
 
 /* Count the log's files anew, and its place if it was used. */

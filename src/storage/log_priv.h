@@ -70,6 +70,14 @@ struct log_filed {
     int count; /* as counted there */
 };
 
+/* log_committed.c: what readers in other processes were told. */
+struct log_committed {
+    struct os_file *file; /* dlog.committed; NULL: closed */
+    int64_t told;         /* -1: the file may say something else */
+    int64_t highest;      /* that it may say */
+    bool has_readers;
+};
+
 /* care/log_compact.c and log_swap.c */
 struct log_compacting {
     int64_t bad_offset;  /* a segment from here on cannot be compacted; -1 */
@@ -118,6 +126,7 @@ struct log {
     struct log_memos memos;
     struct log_warmth warm;
     struct log_filed filed;
+    struct log_committed committed;
     struct log_compacting compacting;
     struct log_scrub_state scrub;
     struct log_steps steps; /* log_time.c: of batches in which a time was looked for */

@@ -30,7 +30,7 @@ static enum err encode(const struct log *log, struct buf *out)
     return e == E_OK ? text_add_crc(out) : e;
 }
 
-static bool decode(struct slice text, int64_t *recovery_out, struct log_point *point_out)
+bool log_synced_decode(struct slice text, int64_t *recovery_out, struct log_point *point_out)
 {
     struct log_point p = {.max_timestamp = -1, .max_timestamp_offset = -1};
     int64_t version, recovery;
@@ -114,8 +114,8 @@ enum err log_synced_read(struct os_dir *dir, int64_t recovery_offset, struct log
     point_out->offset = -1;
     buf_init(&text, MARK_BYTES_MAX);
     e = os_dir_read_file(dir, LOG_SYNCED_NAME, &text);
-    if (e == E_OK && decode(buf_slice(&text), &recovery, &point) && recovery == recovery_offset &&
-        point.offset > recovery)
+    if (e == E_OK && log_synced_decode(buf_slice(&text), &recovery, &point) &&
+        recovery == recovery_offset && point.offset > recovery)
         *point_out = point;
     buf_release(&text);
     return e == E_NOT_FOUND || e == E_TOO_BIG ? E_OK : e;

@@ -14,6 +14,9 @@ void log_synced_close(struct log *log);
 /* Before anything below the mark is cut: there is none any more, durably. */
 NODISCARD enum err log_synced_forget(struct log *log, struct os_dir *dir);
 
+/* The mark, and the recovery point with which it counts. False: it is no such file. */
+bool log_synced_decode(struct slice text, int64_t *recovery_out, struct log_point *point_out);
+
 /*
  * Up to where the log was synced behind this recovery point; offset -1: nobody knows.
  * E_IO, E_NOMEM, E_TOO_MANY_FILES

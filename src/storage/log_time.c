@@ -1,4 +1,4 @@
-#include "storage/log_priv.h"
+#include "storage/log_time_priv.h"
 
 #include "base/mem.h"
 #include "os/file.h"
@@ -14,7 +14,8 @@
  * times is kept for the next search, where the options permit it.
  */
 struct search {
-    struct log *log;
+    struct log_steps *steps; /* NULL: nothing is kept */
+    enum log_format format;
     struct frame_query q;
     int64_t from_ms; /* all that was passed over is older */
 };
@@ -30,15 +31,15 @@ static void pass(struct search *search, int64_t max_timestamp)
 static enum err search_bytes(struct search *search, struct slice frame,
                              const struct batch_header *h)
 {
-    struct log_steps *steps = &search->log->steps;
+    struct log_steps *steps = search->steps;
 
-    if (search->log->options.keeps_times && frame_has_offset(search->log->format) &&
+    if (steps != NULL && frame_has_offset(search->format) &&
         h->base_offset >= search->q.from_offset) {
         log_steps_add(steps, frame, search->from_ms);
         if (log_steps_find(steps, &search->q))
             return E_OK;
     }
-    return frame_find_timestamp(search->log->format, frame, h, &search->q);
+    return frame_find_timestamp(search->format, frame, h, &search->q);
 }
 
 static enum err search_frame(struct search *search, const struct segment *s, int64_t pos,
@@ -80,10 +81,8 @@ static enum err search_segment(struct search *search, struct segment *s)
     struct segment_walk w;
     struct batch_header h;
     int64_t pos;
-    enum err e = log_use_indexes(search->log, s);
+    enum err e = find_begin(s, q, &pos, &h);
 
-    if (e == E_OK)
-        e = find_begin(s, q, &pos, &h);
     if (e != E_OK)
         return e == E_NOT_FOUND ? E_OK : e;
     segment_walk_init(&w, s, pos + (int64_t)batch_total_size(&h), batch_next_offset(&h));
@@ -101,9 +100,17 @@ static enum err search_segment(struct search *search, struct segment *s)
     return e == E_NOT_FOUND ? E_OK : e;
 }
 
-static enum err search_log(struct search *search)
+enum err log_time_search(struct segment *s, struct frame_query *query)
 {
-    struct log *log = search->log;
+    struct search search = {.format = s->format, .q = *query};
+    enum err e = search_segment(&search, s);
+
+    *query = search.q;
+    return e;
+}
+
+static enum err search_log(struct log *log, struct search *search)
+{
     enum err e = E_OK;
 
     for (size_t i = log_segment_index(log, log->start_offset);
@@ -112,8 +119,13 @@ static enum err search_log(struct search *search)
 
         if (s->base_offset >= search->q.limit_offset)
             break;
-        if (s->size > 0 && s->max_timestamp >= search->q.timestamp)
-            e = search_segment(search, s);
+        if (s->size > 0 && s->max_timestamp >= search->q.timestamp) {
+            e = log_use_indexes(log, s);
+            if (e == E_OK)
+                e = search_segment(search, s);
+            else if (e == E_NOT_FOUND) /* its file is lost */
+                e = E_OK;
+        }
         pass(search, s->max_timestamp);
     }
     return e;
@@ -122,14 +134,15 @@ static enum err search_log(struct search *search)
 enum err log_find_timestamp(struct log *log, int64_t timestamp_ms, int64_t limit_offset,
                             int64_t *offset_out, int64_t *timestamp_out)
 {
-    struct search search = {.log = log,
+    struct search search = {.steps = log->options.keeps_times ? &log->steps : NULL,
+                            .format = log->format,
                             .q = {.timestamp = timestamp_ms,
                                   .from_offset = log->start_offset,
                                   .limit_offset = limit_offset,
                                   .found_offset = -1,
                                   .found_timestamp = -1},
                             .from_ms = INT64_MIN};
-    enum err e = log_steps_find(&log->steps, &search.q) ? E_OK : search_log(&search);
+    enum err e = log_steps_find(&log->steps, &search.q) ? E_OK : search_log(log, &search);
 
     if (e != E_OK)
         return e;

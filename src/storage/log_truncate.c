@@ -4,7 +4,9 @@
 #include "os/file.h"
 #include "segment/segment_walk.h"
 #include "storage/log_checkpoint_priv.h"
+#include "storage/log_committed_priv.h"
 #include "storage/log_files_priv.h"
+#include "storage/log_position.h"
 #include "storage/log_producers_priv.h"
 #include "storage/log_read_priv.h"
 #include "storage/log_roll_priv.h"
@@ -77,6 +79,8 @@ static enum err cut(struct log *log, struct os_dir *dir, size_t i, const struct 
     struct segment *s = log_segment_at(log, i);
     enum err e = log_synced_forget(log, dir);
 
+    if (e == E_OK && log->committed.highest > point->offset) /* an unclean election */
+        e = log_committed_forget(log, dir);
     if (e == E_OK)
         e = retreat(log, dir, s, point);
     while (e == E_OK && log_segment_count(log) > i + 1)
@@ -184,6 +188,8 @@ enum err log_truncate(struct log *log, int64_t offset)
     log->sealed_unsynced = NULL;
     log_memo_clear(log);
     e = cut(log, dir, i, &point);
+    if (e == E_OK)
+        e = log_positions_lower(dir, log->end_offset);
     if (e == E_OK)
         e = refresh_timestamps(log, log_active(log));
     if (e == E_OK)

@@ -43,6 +43,8 @@ bool log_close_files(struct log *log)
     }
     log->open_sealed_count = 0;
     log_synced_close(log);
+    os_file_unref(log->committed.file);
+    log->committed.file = NULL;
     log_files_note(log);
     return true;
 }

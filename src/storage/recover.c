@@ -6,9 +6,11 @@
 #include "os/dir.h"
 #include "os/file.h"
 #include "segment/frame.h"
+#include "storage/log_committed_priv.h"
 #include "storage/log_create_priv.h"
 #include "storage/log_epochs_priv.h"
 #include "storage/log_foreign_priv.h"
+#include "storage/log_position.h"
 #include "storage/log_producers_priv.h"
 #include "storage/log_roll_priv.h"
 #include "storage/log_swapped_priv.h"
@@ -36,6 +38,8 @@ struct opening {
     bool has_metadata;
     bool has_format;
     bool has_synced;
+    bool has_committed;
+    bool has_positions;
     bool has_swap;        /* Apache Kafka's */
     bool is_new;          /* nothing but small files, or nothing */
     bool is_format_wrong; /* dlog.format does not say what the log is */
@@ -109,6 +113,8 @@ static bool see(void *ctx, const char *name, bool is_dir)
         o->has_metadata |= strcmp(name, LOG_METADATA_NAME) == 0;
         o->has_format |= strcmp(name, LOG_FORMAT_NAME) == 0;
         o->has_synced |= strcmp(name, LOG_SYNCED_NAME) == 0;
+        o->has_committed |= strcmp(name, LOG_COMMITTED_NAME) == 0;
+        o->has_positions |= has_suffix(name, LOG_POSITION_SUFFIX);
     }
     return o->err == E_OK;
 }
@@ -737,6 +743,10 @@ enum err recover_log(struct log *log, struct os_dir *dir, struct log_recovery *r
         recovery->synced_offset = log->end_offset;
     if (e == E_OK && !recovery->was_clean)
         e = log_restore_metadata(log, dir);
+    if (e == E_OK && o.has_committed) /* a crash may have taken records that these two count on */
+        e = log_committed_forget(log, dir);
+    if (e == E_OK && o.has_positions)
+        e = log_positions_lower(dir, log->end_offset);
     if (e == E_OK) { /* an idle log holds no descriptor */
         os_file_unref(log_active(log)->file);
         log_active(log)->file = NULL;

@@ -145,6 +145,16 @@ enum err log_delete_before(struct log *log, int64_t offset)
     return move_start(log, offset);
 }
 
+int64_t log_start_within(const struct log *log, int64_t size_bytes)
+{
+    int64_t size = log->size_bytes;
+    size_t i = 0;
+
+    for (; size > size_bytes && i + 1 < log_segment_count(log); i++)
+        size -= log_segment_at(log, i)->size;
+    return log_segment_at(log, i)->base_offset;
+}
+
 bool log_is_over_size(const struct log *log)
 {
     return log->options.retention_bytes >= 0 && log_segment_count(log) > 1 &&

@@ -6,6 +6,7 @@
 
 #include "base/mem.h"
 #include "os/dir.h"
+#include "os/file.h"
 #include "os/os.h"
 #include "storage/log_checkpoint_priv.h"
 #include "storage/log_foreign_priv.h"
@@ -78,6 +79,7 @@ void log_root_close(struct log_root *root)
 {
     if (root == NULL)
         return;
+    os_file_unref(atomic_load(&root->readers));
     os_lock_release(root->lock);
     os_dir_close(root->dir);
     mem_free(root->path);

@@ -25,6 +25,10 @@ struct log_root {
     char *path;
     struct log_guard guard;
     struct log_pulse pulse;
+    _Atomic(struct os_file *) readers; /* log_committed.c, as the next three; NULL: not open */
+    atomic_bool is_replicating;        /* dlog.readers is needed */
+    atomic_bool is_marked;             /* and durable */
+    atomic_bool is_searched;           /* for one that was there already */
     atomic_bool is_broken;
     atomic_uint_fast64_t made_count;    /* logs made here by this process */
     atomic_uint_fast64_t durable_count; /* of them, the first so many have durable names */

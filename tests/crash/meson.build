@@ -3,7 +3,7 @@
 crash_lib = static_library('crash',
   'mem.c', 'os/dir.c', 'os/disk.c', 'os/file.c', 'os/os.c',
   include_directories: [src_include, include_directories('.')])
-crash_sources = files('check.c', 'model.c', 'settle.c', 'steps.c',
+crash_sources = files('check.c', 'follow.c', 'model.c', 'settle.c', 'steps.c',
   'steps_compact.c', 'steps_move.c', 'trial.c', 'work.c')
 crash_deps = []
 crash_libs = []

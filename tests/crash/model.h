@@ -73,6 +73,8 @@ struct model {
     int64_t start_next;           /* nor past this */
     int64_t damage;               /* offsets [damage, damage_end) may say E_CORRUPT; -1: none */
     int64_t damage_end;
+    int64_t position_least; /* of the named reader: synced; -1: it may have none */
+    int64_t position_most;  /* the highest that was written; -1: none was */
     struct model_epoch epochs[MODEL_EPOCHS_MAX];
     int epoch_count;
     int32_t epoch_next; /* may have begun; -1: none */

@@ -1,8 +1,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "os/dir.h"
 #include "record/batch.h"
 #include "segment/frame.h"
+#include "storage/log_position.h"
 #include "work_priv.h"
 
 enum { REPLICA_START = 100 };
@@ -281,10 +283,31 @@ static void do_recreate(struct run *r)
     run_open_log(r, false);
 }
 
+/* A named reader has read all that is written, synced or not. */
+static void do_commit(struct run *r)
+{
+    struct model *m = &r->model;
+    bool syncs = m->position_most < 0 || rng_chance(&r->rng, 1, 3);
+    struct log_position *position;
+    struct os_dir *dir;
+
+    if (m->presence != MODEL_PRESENT)
+        return;
+    m->position_most = model_end(m);
+    m->version++;
+    run_must(r, "open the directory", os_dir_open(r->os, "data/t-0", false, &dir));
+    run_must(r, "open a position", log_position_open(dir, "reader", &position));
+    run_must(r, "commit", log_position_write(position, m->position_most, syncs));
+    if (syncs)
+        m->position_least = m->position_most;
+    log_position_close(position);
+    os_dir_close(dir);
+}
+
 void (*const work_steps[STEPS])(struct run *r) = {
     [APPEND] = step_append,   [SYNC] = step_sync,       [GROUP_SYNC] = do_group_sync,
     [REOPEN] = do_reopen,     [EPOCH] = do_epoch,       [TRUNCATE] = do_truncate,
     [TRIM] = do_trim,         [MAINTAIN] = do_maintain, [TOPIC_ID] = do_topic_id,
     [RECREATE] = do_recreate, [COMPACT] = step_compact, [RECOMPRESS] = step_recompress,
-    [MOVE] = step_move,
+    [MOVE] = step_move,       [PACK] = step_pack,       [COMMIT] = do_commit,
 };

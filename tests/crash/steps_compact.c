@@ -2,6 +2,7 @@
 #include "os/disk.h"
 #include "os/machine.h"
 #include "storage/care/log_compact.h"
+#include "storage/care/log_pack.h"
 #include "work_priv.h"
 
 /*
@@ -96,5 +97,16 @@ void step_recompress(struct run *r)
     const struct log_compact_options options =
         options_of(r->work->is_compacted, rng_chance(&r->rng, 1, 2) ? CODEC_LZ4 : CODEC_NONE);
 
+    run_compaction(r, &options);
+}
+
+void step_pack(struct run *r)
+{
+    const struct log_pack pack = {
+        .offset = rng_between(&r->rng, log_start_offset(r->log), log_end_offset(r->log)),
+        .batch_bytes = LOG_PACK_BYTES_MIN};
+    struct log_compact_options options = options_of(false, -1);
+
+    options.pack = &pack;
     run_compaction(r, &options);
 }

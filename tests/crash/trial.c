@@ -8,10 +8,17 @@
 #include <unistd.h>
 
 #include "base/hash.h"
+#include "follow.h"
 #include "mem.h"
+#include "os/dir.h"
 #include "os/machine.h"
+#include "storage/log_position.h"
 
 enum { TEXT_SIZE = 200, LINE_SIZE = 600, WALL_MS = 1000, NESTED_DRAWS = 2, NESTED_STEP = 3 };
+enum {
+    FOLLOWED_OF = 4, /* of so many states one has a follower that comes before the writer */
+    SLOW_OF = 53     /* of so many changes the slow follower sees one */
+};
 
 struct trial_set {
     uint64_t *slots; /* 0: free */
@@ -33,6 +40,10 @@ struct trial {
     int64_t nested_boundary; /* of the recovery that runs */
     int nested_state;        /* -1: not nested */
     bool is_nesting;
+    bool is_followed;
+    struct follower durable; /* both run beside the workload */
+    struct follower written;
+    struct follower slow; /* looks seldom, so that files change under it */
 };
 
 /* Sets of hashes. */
@@ -352,6 +363,61 @@ static bool has_name(const struct disk *disk)
     return l.has_log || l.aside[0] != 0;
 }
 
+static void follow(const struct trial *t, struct follower *f)
+{
+    char text[TEXT_SIZE];
+
+    if (!follower_read(f, t->model, text))
+        trial_fail(t, "%s", text);
+}
+
+/* A follower starts before the writer does, and goes on when that has recovered the log. */
+static void try_follower(const struct trial *t, const struct disk *state)
+{
+    struct disk *disk = disk_copy(state);
+    struct follower f;
+    struct mount mount;
+    int64_t given_end;
+
+    follower_init(&f, disk, false);
+    follow(t, &f);
+    given_end = f.given_end;
+    mount_open(t, disk, &mount);
+    check(t, &mount, given_end);
+    follow(t, &f);
+    if (f.tail != NULL &&
+        model_find(&t->model->stored, f.offset) <
+            model_find(&t->model->stored, log_end_offset(mount.log)) &&
+        !t->model->is_compacting)
+        trial_fail(t, "a follower stops at %lld after a recovery", (long long)f.offset);
+    follower_release(&f);
+    mount_kill(&mount, disk);
+    disk_free(disk);
+}
+
+static bool note_position(void *ctx, const char *name, int64_t offset)
+{
+    *(int64_t *)ctx = offset;
+    return true;
+}
+
+/* Between what was synced and what was written, and never past the end of the log. */
+static void check_position(const struct trial *t, const struct mount *mount)
+{
+    const struct model *m = t->model;
+    int64_t end = log_end_offset(mount->log), found = LOG_POSITION_NONE;
+    struct os_dir *dir;
+
+    if (m->position_most < 0 || os_dir_open(mount->os, "data/t-0", false, &dir) != E_OK)
+        return;
+    if (log_positions_list(dir, note_position, &found) != E_OK ||
+        found < (m->position_least < end ? m->position_least : end) || found > m->position_most ||
+        found > end)
+        trial_fail(t, "the position is %lld, not %lld to %lld", (long long)found,
+                   (long long)m->position_least, (long long)m->position_most);
+    os_dir_close(dir);
+}
+
 static void try_state(struct trial *t, struct disk *disk)
 {
     struct model fresh = {.presence = MODEL_COMING,
@@ -370,13 +436,16 @@ static void try_state(struct trial *t, struct disk *disk)
         trial_fail(t, "lost: the whole log");
     t->expected = has_log ? t->model : &fresh;
     t->nested_boundary = 0;
+    if (t->is_followed && has_log && (t->boundary + t->state) % FOLLOWED_OF == 0)
+        try_follower(t, disk);
     if (t->options.nested_of > 0 && (t->boundary + t->state) % t->options.nested_of == 0) {
         disk->on_change = on_recovery_change;
         disk->ctx = t;
     }
     mount_open(t, disk, &mount);
     disk->on_change = NULL;
-    check(t, &mount, 0);
+    check(t, &mount, t->durable.given_end);
+    check_position(t, &mount);
     try_again(t, disk_copy(disk), mount.log, disk);
     if (disk->op_count > 0)
         try_again(t, without_cache(disk), mount.log, NULL); /* removals may come back */
@@ -404,6 +473,13 @@ static void on_change(void *ctx, struct disk *disk)
     int count;
 
     t->boundary++;
+    if (t->is_followed) {
+        follow(t, &t->durable);
+        follow(t, &t->written);
+        follower_note(&t->slow, t->model);
+        if (t->boundary % SLOW_OF == 0)
+            follow(t, &t->slow);
+    }
     if (!is_wanted(t))
         return;
     t->count.boundaries++;
@@ -425,7 +501,8 @@ static void on_change(void *ctx, struct disk *disk)
         }
         set_line(t, "a crash of the program");
         t->count.states += set_add(t->options.disks, hash);
-        if (set_add(&t->seen, hash_u64(hash, t->model->version)))
+        if (set_add(&t->seen,
+                    hash_u64(hash_u64(hash, t->model->version), (uint64_t)t->durable.given_end)))
             try_state(t, left);
         disk_free(left);
     }
@@ -454,6 +531,24 @@ struct trial *trial_new(const char *workload, uint64_t seed, const struct trial_
     signal(SIGSEGV, on_abort);
     set_line(t, "a crash of the program");
     return t;
+}
+
+void trial_follow(struct trial *t)
+{
+    t->is_followed = true;
+    follower_init(&t->durable, t->disk, false);
+    follower_init(&t->written, t->disk, true);
+    follower_init(&t->slow, t->disk, true);
+    t->slow.is_slow = true;
+}
+
+void trial_unfollow(struct trial *t)
+{
+    if (t->is_followed && model_find(&t->model->stored, t->durable.offset) < t->model->stored.count)
+        trial_fail(t, "a follower stops at %lld", (long long)t->durable.offset);
+    follower_release(&t->durable);
+    follower_release(&t->written);
+    follower_release(&t->slow);
 }
 
 void trial_free(struct trial *t)

@@ -12,6 +12,7 @@
  *   3. a crash right after recovery loses nothing of what recovery showed
  *   4. a crash in the midst of recovery (sampled) is no worse than the first
  *   5. appends go on, and a stop in order leaves nothing to scan
+ *   6. nothing is lost that a reader in another process was given as durable
  *
  * The first failure prints a line and ends the process.
  */
@@ -42,6 +43,10 @@ struct trial;
 struct trial *trial_new(const char *workload, uint64_t seed, const struct trial_options *options,
                         struct model *model);
 void trial_free(struct trial *t);
+
+/* Readers of other processes (follow.h) read after each change; at the end they have all. */
+void trial_follow(struct trial *t);
+void trial_unfollow(struct trial *t);
 
 /* The disk of the machine that runs the workload; its changes are the boundaries. */
 struct disk *trial_disk(struct trial *t);

@@ -201,6 +201,14 @@ static const struct work works[] = {
      800,
      512,
      .has_company = true},
+    {"positions",
+     {[APPEND] = 4, [SYNC] = 1, [COMMIT] = 4, [REOPEN] = 1},
+     30,
+     4000,
+     400,
+     512,
+     .durability = LOG_DURABILITY_INTERVAL},
+    {"pack", {[APPEND] = 12, [SYNC] = 1, [PACK] = 1, [TRIM] = 1}, 44, 1200, 40, 256},
 };
 
 enum { WALL_START_MS = 1000 };
@@ -276,7 +284,10 @@ struct trial_count work_run(int i, uint64_t seed, const struct trial_options *op
     model_init(&r.model);
     r.model.options = options_of(r.work);
     r.model.presence = MODEL_COMING;
+    r.model.position_least = r.model.position_most = -1;
     r.trial = trial_new(r.work->name, seed, options, &r.model);
+    if (r.work->weights[RECREATE] == 0 && r.work->weights[MOVE] == 0) /* these end a reader */
+        trial_follow(r.trial);
     r.os = machine_on(trial_disk(r.trial));
     run_must(&r, "open root", log_root_open(r.os, model_roots[0], &r.roots[0], &report));
     r.root = r.roots[0];
@@ -286,6 +297,7 @@ struct trial_count work_run(int i, uint64_t seed, const struct trial_options *op
     trial_end(r.trial);
     run_close_log(&r);
     trial_end(r.trial);
+    trial_unfollow(r.trial);
     for (int n = 0; n < MODEL_ROOTS; n++)
         log_root_close(r.roots[n]);
     os_close(r.os);

@@ -5,7 +5,7 @@
 #include "trial.h"
 
 /* Workloads: what a log is put through, each a mix of calls drawn from a seed. */
-enum { WORK_COUNT_MAX = 32 };
+enum { WORK_COUNT_MAX = 40 };
 
 int work_count(void);
 const char *work_name(int i);

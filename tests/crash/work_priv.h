@@ -17,6 +17,8 @@ enum step {
     COMPACT,
     RECOMPRESS,
     MOVE,
+    PACK,
+    COMMIT,
     STEPS
 };
 
@@ -75,6 +77,7 @@ void run_close_log(struct run *r);
 /* steps_compact.c */
 void step_compact(struct run *r);
 void step_recompress(struct run *r);
+void step_pack(struct run *r);
 
 /* steps_move.c */
 void step_move(struct run *r);

@@ -4,7 +4,8 @@
  * bit: in a log of messages. Whatever opens serves only frames whose CRC is right, takes an append,
  * and opens again with the same end. A message is served at no other offset than its own, unless
  * the input is in a .log, where it may be a right message. Before that the files are verified: what
- * is right then opens with that end. The scrubber gets through all of it.
+ * is right then opens with that end. The scrubber gets through all of it, and so does a reader of
+ * another process.
  */
 #include "storage/log.h"
 
@@ -23,6 +24,7 @@
 #include "record/message.h"
 #include "segment/frame.h"
 #include "storage/care/log_scrub.h"
+#include "storage/care/log_tail.h"
 #include "storage/care/log_verify.h"
 
 #include "fuzz.h"
@@ -33,6 +35,8 @@ enum {
     FILE_MAX = 1 << 20,
     WALL_MS = 1000,
     REFUSED_MAX = 1000,
+    TAIL_REFUSED_MAX = 6,
+    TAIL_STEP = 7,
     SCRUB_BYTES = 700, /* a step: less than a segment */
     SCRUB_STEPS_MAX = 1000,
 };
@@ -290,6 +294,42 @@ static int64_t verify(struct os_dir *dir)
     return end;
 }
 
+/* A reader of another process gives only right frames, at rising offsets, and comes to an end. */
+static void follow(bool sees_written)
+{
+    char path[2 * NAME_SIZE];
+    const struct log_tail_open open = {path, lab.path, "t-1", sees_written};
+    struct log_tail_frames frames;
+    struct log_tail *tail;
+    struct buf bytes;
+    int64_t offset = 0;
+    enum err e;
+
+    snprintf(path, sizeof(path), "%s/t-1", lab.path);
+    if (log_tail_open(lab.os, &open, &tail, NULL) != E_OK)
+        return;
+    buf_init(&bytes, FILE_MAX);
+    for (int refused = 0; refused < TAIL_REFUSED_MAX;) {
+        struct batch_view view;
+        struct frame_iter it;
+
+        if (log_tail_read(tail, offset, 0, &bytes, &frames) != E_OK || bytes.size == 0) {
+            refused++;
+            offset += offset < INT64_MAX - TAIL_STEP ? TAIL_STEP : 0;
+            continue;
+        }
+        it = frame_iter_init(frames.format, buf_slice(&bytes), frames.base_offset);
+        while (frame_iter_next(&it, &view))
+            FUZZ_CHECK(frame_check(frames.format, view.bytes) == E_OK);
+        FUZZ_CHECK(frame_iter_done(&it) == E_OK && frames.end_offset > offset);
+        offset = frames.end_offset;
+    }
+    e = log_tail_find_time(tail, WALL_MS + 1, &offset);
+    FUZZ_CHECK(e != E_OK || offset >= 0);
+    buf_release(&bytes);
+    log_tail_close(tail);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
 {
     const struct model *m;
@@ -314,6 +354,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
             file_write(dir, m->files[i].name, buf_slice(&m->files[i].bytes));
     }
     verified = verify(dir);
+    follow(size % 2 == 0);
     os_dir_close(dir);
     if (log_open_here("t-1", &log) == E_OK) {
         FUZZ_CHECK(verified < 0 || log_end_offset(log) == verified);

@@ -55,7 +55,7 @@ endif
 if 'txn' in module_deps
   fuzz_targets += {'name': 'txn', 'deps': [module_deps['txn']]}
 endif
-foreach name : ['checkpoint', 'epoch', 'index', 'log', 'producer']
+foreach name : ['checkpoint', 'epoch', 'index', 'log', 'producer', 'readers']
   if 'storage' in module_deps
     fuzz_targets += {'name': name, 'deps': [module_deps['storage']]}
   endif

@@ -25,6 +25,7 @@
  *   markers-forgotten: a coordinator that takes over leaves decided transactions alone (--txns)
  *   markers-dropped: a marker that failed waits for the next call to its coordinator (--txns)
  *   refusals-forgotten: a batch behind one that was just refused is called out of order (--cuts)
+ *   synced-is-committed: readers of files are not told that the logs are replicated (--files)
  *   hang-unseen: nobody notices that a disk hangs
  *   clock-believed: a node believes its own clock, whatever the others say
  *   clock-refuses: a leader whose clock is behind refuses records with the right time
@@ -188,4 +189,13 @@ bool __wrap_isr_fetched(struct isr *isr, const struct isr_fetch *fetch, int64_t 
     if (is_on("ask-any"))
         all.end = isr->end;
     return __real_isr_fetched(isr, &all, now_ms);
+}
+
+void __real_log_root_replicate(struct log_root *root);
+void __wrap_log_root_replicate(struct log_root *root);
+
+void __wrap_log_root_replicate(struct log_root *root)
+{
+    if (!is_on("synced-is-committed"))
+        __real_log_root_replicate(root);
 }

@@ -42,7 +42,7 @@ if 'main' in module_libs
   sim_cluster = ['client.c', 'client_ask.c', 'client_consumer.c', 'client_producer.c', 'client_txn.c',
                  'client_txn_reader.c', 'operator.c', 'sim_broker.c', 'sim_broker_check.c',
                  'sim_cluster_faults.c', 'sim_cluster_world.c', 'sim_group_check.c', 'sim_txn_check.c',
-                 sim_broker_version]
+                 'sim_file_reader.c', sim_broker_version]
   sim_programs += {
     'sim-broker': [[sim_broker_world, 'sim_broker.c', sim_broker_version], sim_broker_modules],
     'sim-canary': [[sim_broker_world, 'canary.c'], sim_broker_modules],
@@ -52,7 +52,7 @@ if 'main' in module_libs
   foreach symbol : ['partition_apply', 'replica_hang_look', 'os_earliest_ms', 'log_last_epoch', 'log_synced_offset', 'isr_moved',
                     'isr_fetched', 'survey_decide', 'producer_refusals_is_behind', 'txn_marked', 'txns_deadline_ms',
                     'txns_loaded', 'log_first_unstable_offset', 'os_latest_ms', 'quorum_copy_read',
-                    'controller_edition_is_old']
+                    'controller_edition_is_old', 'log_root_replicate']
     sim_cluster_canary_args += '-Wl,--wrap=' + symbol
   endforeach
   foreach symbol : ['os_file_sync', 'os_dir_sync', 'os_dir_replace_file', 'log_synced_offset',
@@ -114,13 +114,15 @@ if 'main' in module_libs
     suite: 'sim', timeout: 300)
   test('sim cluster cuts', sim_executables['sim-cluster'], args: ['--cuts', '--twice', '1', '60'],
     suite: 'sim', timeout: 300)
+  test('sim cluster files', sim_executables['sim-cluster'], args: ['--files', '1', '20'], suite: 'sim',
+    timeout: 300)
   test('sim cluster regress', sim_executables['sim-cluster'], suite: 'sim', timeout: 300,
     args: ['--file', files('regress/cluster.txt')])
   foreach canary, args : {'truncate-by-watermark': [], 'count-unsynced': [], 'window-forgotten': [],
                           'commit-alone': [], 'ask-any': [], 'hang-unseen': [], 'clock-believed': [],
                           'clock-refuses': [], 'first-leads': [], 'old-disk-believed': [], 'copies-unused': ['--cuts'],
                           'refusals-forgotten': ['--cuts'], 'markers-forgotten': ['--txns'],
-                          'markers-dropped': ['--txns'], 'undecided-served': ['--txns']}
+                          'markers-dropped': ['--txns'], 'synced-is-committed': ['--files'], 'undecided-served': ['--txns']}
     test('sim cluster canary ' + canary, sim_executables['sim-cluster-canary'], suite: 'sim',
       args: [args, '--jobs', '1', '--failures', '1', '1', '3000'], env: ['DLOG_TEST_CANARY=' + canary],
       should_fail: true, timeout: 600)

@@ -19,6 +19,7 @@
  *            --txns                 with transactional clients
  *            --groups               with members of groups
  *            --bad-disk             the broker's syncs fail often (one broker)
+ *            --files                sim-cluster: a program on each machine reads the log files
  *            --cuts                 the power of all brokers fails at once, again and again, and
  *                                   producers retry as librdkafka does
  *            --twice                each one again, and compare
@@ -184,7 +185,8 @@ static int range_run(const struct run *run)
 static int usage(void)
 {
     fputs("usage: sim-broker|sim-cluster SEED [COUNT] | --seed N | --seeds N | --file FILE\n"
-          "                  [--jobs N] [--failures N] [--txns] [--groups] [--cuts] [--bad-disk] "
+          "                  [--jobs N] [--failures N] [--txns] [--groups] [--cuts] [--files] "
+          "[--bad-disk] "
           "[--twice] [-v] "
           "[--trace]\n",
           stderr);
@@ -209,6 +211,9 @@ static bool option_read(struct run *run, char **argv, int *at)
     } else if (strcmp(name, "--bad-disk") == 0) {
         run->options.has_bad_disk = true;
         current_args = " ARGS=--bad-disk";
+    } else if (strcmp(name, "--files") == 0) {
+        run->options.has_file_readers = true;
+        current_args = " ARGS=--files";
     } else if (strcmp(name, "--cuts") == 0) {
         run->options.has_cuts = true;
         current_args = " ARGS=--cuts";

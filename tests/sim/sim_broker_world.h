@@ -20,9 +20,10 @@ struct broker_result {
 
 struct broker_run_options {
     uint64_t seed;
-    bool has_txns;   /* transactional clients, too */
-    bool has_groups; /* members of groups, that read and that copy */
-    bool has_cuts;   /* of power, of all brokers at once; and producers that retry as librdkafka */
+    bool has_txns;         /* transactional clients, too */
+    bool has_groups;       /* members of groups, that read and that copy */
+    bool has_file_readers; /* sim-cluster: see sim_file_reader.h */
+    bool has_cuts; /* of power, of all brokers at once; and producers that retry as librdkafka */
     bool has_bad_disk; /* whose syncs fail often */
     bool is_verbose;   /* the broker's traces, on stderr */
     bool shows_trace;  /* every event, on stdout */

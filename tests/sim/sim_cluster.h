@@ -3,6 +3,7 @@
 #include "client.h"
 #include "operator.h"
 #include "sim_broker_world.h"
+#include "sim_file_reader.h"
 
 /* A world of sim-cluster: sim_cluster_world.c has its machines and phases, sim_cluster_faults.c its
  * faults. */
@@ -18,6 +19,7 @@ struct server {
     struct sim_node *node;
     int32_t id;
     struct node *running;
+    struct file_reader reader; /* without a check: there is none */
     bool is_stopped;
     int64_t start_at_ns; /* 0: nothing planned */
     int64_t heal_at_ns;  /* 0: it reaches everybody */

@@ -82,8 +82,11 @@ static void server_main(void *ctx, struct os *os)
     struct node_options options = {
         .os = os, .config = config, .trace = trace, .data_default = "/data"};
     struct node *node = NULL;
-    enum err e = node_open(&options, &node, &report);
+    enum err e;
 
+    if (s->reader.check != NULL)
+        file_reader_start(&s->reader, os);
+    e = node_open(&options, &node, &report);
     if (e == E_OK)
         e = node_start(node, &report);
     if (e == E_OK) {
@@ -95,6 +98,8 @@ static void server_main(void *ctx, struct os *os)
                    err_text(e));
     }
     node_close(node);
+    if (s->reader.check != NULL)
+        file_reader_stop(&s->reader);
     trace_free(trace);
     config_free(config);
     s->is_stopped = e == E_OK;
@@ -438,6 +443,29 @@ static void audit(struct cluster_world *w)
     settle(w, "audit");
 }
 
+static void file_readers_make(struct cluster_world *w)
+{
+    for (int i = 0; i < SERVERS; i++)
+        w->servers[i].reader = (struct file_reader){.check = w->check,
+                                                    .topic_count = w->topic_count,
+                                                    .is_disk_damaged = w->victim == &w->servers[i]};
+}
+
+static bool have_files_been_read(void *ctx)
+{
+    const struct cluster_world *w = ctx;
+
+    for (int i = 0; i < SERVERS; i++) {
+        const struct file_reader *r = &w->servers[i].reader;
+
+        for (int topic = 0; topic < r->topic_count && !r->is_disk_damaged; topic++) {
+            if (r->offsets[topic] < check_floor(w->check, topic * CHECK_TOPIC_PARTITIONS))
+                return false;
+        }
+    }
+    return true;
+}
+
 void broker_world_run(const struct broker_run_options *options, struct broker_result *result_out)
 {
     struct cluster_world *w = sim_alloc(sizeof(*w));
@@ -452,6 +480,8 @@ void broker_world_run(const struct broker_run_options *options, struct broker_re
     for (int i = 0; i < w->machine_count; i++)
         w->machines[i].clients.retries_at_once = options->has_cuts;
     w->has_cuts = options->has_cuts;
+    if (options->has_file_readers)
+        file_readers_make(w);
     w->is_verbose = options->is_verbose;
     for (int i = 0; w->is_verbose && i < w->setting_count; i++)
         fprintf(stderr, "%s\n", w->settings[i]);
@@ -470,6 +500,9 @@ void broker_world_run(const struct broker_run_options *options, struct broker_re
     if (!check_has_failed(w->check))
         audit(w);
     settle_txns(w, result_out);
+    if (options->has_file_readers && !check_has_failed(w->check) &&
+        !sim_run(w->world, have_files_been_read, w, sim_now_ns(w->world) + SETTLE_S * SIM_S))
+        check_fail(w->check, "a reader of files does not get all that is committed");
     if (!check_has_failed(w->check))
         result_out->record_count = check_order(w->check);
     snprintf(result_out->text, sizeof(result_out->text), "%s", check_text(w->check));

@@ -39,6 +39,8 @@ if 'main' in module_deps
     endforeach
     test('system backup', system_python, args: [files('test_backup.py'), dlogd, '--dlog', dlog],
       protocol: 'tap', suite: 'system', timeout: 240)
+    test('system consume dir', system_python, args: [files('test_consume_dir.py'), dlogd, '--dlog', dlog],
+      protocol: 'tap', suite: 'system', timeout: 240)
     test('system verify', system_python, args: [files('test_verify.py'), dlogd, '--dlog', dlog],
       protocol: 'tap', suite: 'system', timeout: 240)
     test('system faults', system_python, args: [files('test_faults.py'), dlogd, '--dlog', dlog],

@@ -248,6 +248,7 @@ static void apply_checkpoint(struct log_view *view, const struct log_checkpoint 
 
     view->is_foreign = false;
     view->start_offset = c->start_offset;
+    view->recovery_offset = c->recovery_point;
     view->settled_end = c->recovery_point;
     view->window_bytes = c->window_bytes;
     view->has_gaps = c->has_gaps;
@@ -258,7 +259,9 @@ static void apply_checkpoint(struct log_view *view, const struct log_checkpoint 
         if (last == NULL || s->base_offset > last->base_offset) {
             s->settled = 0;
         } else if (cs != NULL) {
-            s->settled = cs->size;
+            s->settled = s->recovered = cs->size;
+            s->max_timestamp = cs->max_timestamp;
+            s->max_timestamp_offset = cs->max_timestamp_offset;
             if (cs != last && s->size > cs->size)
                 s->size = cs->size; /* what is behind belongs to nobody */
         }

@@ -34,7 +34,10 @@ struct log_view_segment {
     int64_t base_offset;
     int64_t end_offset; /* where the next one begins; INT64_MAX in the last of a directory */
     int64_t size;       /* bytes to look at */
-    int64_t settled;    /* of them, durable for certain: what is wrong there is damage */
+    int64_t recovered;  /* of them, below the recovery point; the next two are of these */
+    int64_t max_timestamp;
+    int64_t max_timestamp_offset;
+    int64_t settled; /* of them, durable for certain: what is wrong there is damage */
     const char
         *suffix; /* behind .log: "", or what it is until the end of a swap that was cut off */
 };
@@ -47,6 +50,7 @@ struct log_view {
     struct epochs epochs;
     enum log_format format;
     int64_t start_offset;
+    int64_t recovery_offset;
     int64_t settled_end;       /* offsets below it were durable: recovery point, or dlog.synced */
     int64_t window_bytes;      /* most bytes ever unsynced behind it; -1: no limit */
     bool has_gaps;             /* offsets may jump */

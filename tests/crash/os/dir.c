@@ -49,11 +49,21 @@ static enum err open_in(struct disk *disk, int at, const char *name, bool create
     return handle_new(disk, inode, dir_out);
 }
 
-/* One component is enough for a test. What is made is durable, by whomever. */
+/* One component is made, or two are opened. What is made is durable, by whomever. */
 enum err os_dir_open(struct os *os, const char *path, bool create, struct os_dir **dir_out)
 {
-    enum err e = open_in(os->disk, 0, path, create, dir_out);
+    const char *slash = strchr(path, '/');
+    char first[DISK_NAME_SIZE];
+    enum err e;
 
+    if (slash != NULL) {
+        int at;
+
+        snprintf(first, sizeof(first), "%.*s", (int)(slash - path), path);
+        at = disk_names_find(&os->disk->inodes[0].names, first);
+        return at < 0 ? E_NOT_FOUND : open_in(os->disk, at, slash + 1, false, dir_out);
+    }
+    e = open_in(os->disk, 0, path, create, dir_out);
     if (e == E_OK && create)
         disk_sync(os->disk, 0);
     return e;

@@ -159,3 +159,20 @@ bool os_file_is_in_memory(struct os_file *file, int64_t pos, int64_t size)
 void os_file_forget(struct os_file *file, int64_t pos, int64_t size)
 {
 }
+
+bool os_file_is_named(struct os_file *file, struct os_dir *dir, const char *name)
+{
+    return !file->disk->is_off &&
+           disk_names_find(&file->disk->inodes[dir->inode].names, name) == file->inode;
+}
+
+/* A claim leaves nothing on the disk, and no broker runs here that would look for one. */
+enum err os_file_claim(struct os_file *file, int64_t pos)
+{
+    return E_OK;
+}
+
+enum err os_file_find_claim(struct os_file *file, int64_t from, int64_t end, int64_t *pos_out)
+{
+    return E_NOT_FOUND;
+}

@@ -124,6 +124,7 @@ void sim_disk_end_life(struct sim_node *node, bool is_power_lost)
 
         inode->open_count = 0;
         inode->is_locked = false;
+        memset(inode->claims, 0, sizeof(inode->claims));
         if (is_power_lost && inode->is_dir)
             sim_dir_settle(node, inode);
         else if (is_power_lost)

@@ -45,11 +45,19 @@ struct sim_bytes {
     int64_t capacity;
 };
 
+/* os_file_claim() */
+enum { SIM_CLAIMS_MAX = 8 };
+struct sim_claim {
+    const void *owner; /* NULL: free */
+    int64_t pos;
+};
+
 struct sim_inode {
     struct list_node entry; /* in disk->inodes */
     bool is_dir;
     bool is_reached; /* by the sweep */
     bool is_locked;
+    struct sim_claim claims[SIM_CLAIMS_MAX];
     int open_count;
     uint64_t op_number; /* of the latest op */
     struct list_node ops;

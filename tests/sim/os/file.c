@@ -82,6 +82,10 @@ void os_file_unref(struct os_file *file)
 {
     if (file == NULL || --file->ref_count > 0)
         return;
+    for (size_t i = 0; i < SIM_CLAIMS_MAX; i++) {
+        if (file->inode->claims[i].owner == file)
+            file->inode->claims[i].owner = NULL;
+    }
     sim_handle_give(file->node);
     if (--file->inode->open_count == 0)
         sim_disk_sweep(&file->node->disk);
@@ -247,6 +251,37 @@ bool os_file_is_in_memory(struct os_file *file, int64_t pos, int64_t size)
 
 void os_file_forget(struct os_file *file, int64_t pos, int64_t size)
 {
+}
+
+bool os_file_is_named(struct os_file *file, struct os_dir *dir, const char *name)
+{
+    const struct sim_name *found = sim_name_find(&dir->inode->names, name);
+
+    return found != NULL && found->inode == file->inode;
+}
+
+enum err os_file_claim(struct os_file *file, int64_t pos)
+{
+    for (size_t i = 0; i < SIM_CLAIMS_MAX; i++) {
+        if (file->inode->claims[i].owner == NULL) {
+            file->inode->claims[i] = (struct sim_claim){file, pos};
+            return E_OK;
+        }
+    }
+    return E_NOMEM;
+}
+
+enum err os_file_find_claim(struct os_file *file, int64_t from, int64_t end, int64_t *pos_out)
+{
+    for (size_t i = 0; i < SIM_CLAIMS_MAX; i++) {
+        const struct sim_claim *c = &file->inode->claims[i];
+
+        if (c->owner != NULL && c->owner != file && c->pos >= from && c->pos < end) {
+            *pos_out = c->pos;
+            return E_OK;
+        }
+    }
+    return E_NOT_FOUND;
 }
 
 int os_file_descriptor(const struct os_file *file)

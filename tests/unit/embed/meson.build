@@ -1,4 +1,5 @@
-test_sources = files('test_append.c', 'test_care.c', 'test_close.c', 'test_disk.c', 'test_fail.c',
+test_sources = files('test_append.c', 'test_back.c', 'test_care.c', 'test_follow.c', 'test_named.c',
+  'test_close.c', 'test_disk.c', 'test_fail.c',
   'test_limits.c', 'test_many.c', 'test_message.c', 'test_options.c', 'test_reader.c')
 test_deps += declare_dependency(
   link_with: static_library('embed_rig', files('rig.c'),

@@ -19,6 +19,7 @@ void rig_init(struct rig *r)
 {
     memset(r, 0, sizeof(*r));
     assert_true(test_folder_make("embed", r->path, sizeof(r->path)));
+    snprintf(r->dir, sizeof(r->dir), "%s/t", r->path);
     dlog_options_init(&r->options, sizeof(r->options));
     r->options.report = r->report;
     r->options.report_size = sizeof(r->report);
@@ -42,6 +43,14 @@ void rig_init_eager(struct rig *r)
 void rig_open(struct rig *r)
 {
     rig_init(r);
+    assert_int_equal(dlog_open(r->env, "t", &r->options, &r->log), DLOG_OK);
+}
+
+void rig_open_small(struct rig *r)
+{
+    r->options.segment_bytes = 4096;
+    r->options.durability = DLOG_DURABILITY_OS;
+    r->options.batch_bytes = 300;
     assert_int_equal(dlog_open(r->env, "t", &r->options, &r->log), DLOG_OK);
 }
 
@@ -97,6 +106,33 @@ int64_t rig_count(struct rig *r)
     assert_int_equal(e, DLOG_E_END);
     dlog_reader_close(reader);
     return next - dlog_start_offset(r->log);
+}
+
+struct dlog_reader *rig_follow(struct rig *r, int64_t from, bool sees_written)
+{
+    struct dlog_reader_options options;
+    struct dlog_reader *reader;
+
+    dlog_reader_options_init(&options, sizeof(options));
+    options.sees_written = sees_written;
+    assert_int_equal(dlog_reader_open_dir(r->dir, from, &options, &reader), DLOG_OK);
+    return reader;
+}
+
+void rig_expect(struct dlog_reader *reader, int64_t from, int64_t end)
+{
+    struct dlog_record record;
+
+    for (int64_t offset = from; offset < end; offset++) {
+        char text[32];
+
+        snprintf(text, sizeof(text), "%lld", (long long)offset);
+        assert_int_equal(dlog_reader_next(reader, 0, &record), DLOG_OK);
+        assert_int_equal(record.offset, offset);
+        assert_int_equal(record.value_size, strlen(text));
+        assert_memory_equal(record.value, text, record.value_size);
+    }
+    assert_int_equal(dlog_reader_next(reader, 0, &record), DLOG_E_END);
 }
 
 bool rig_has_file(const struct rig *r, const char *name)

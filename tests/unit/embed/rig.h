@@ -8,6 +8,7 @@
 
 struct rig {
     char path[256];
+    char dir[300]; /* of log "t" */
     struct dlog_env *env;
     struct dlog *log;
     struct dlog_options options;
@@ -23,6 +24,9 @@ void rig_init(struct rig *r);
 
 /* The same with background work every few milliseconds. */
 void rig_init_eager(struct rig *r);
+
+/* Log "t" in segments of 4 KiB and batches of a few records, which nobody syncs. */
+void rig_open_small(struct rig *r);
 
 /* And log "t" with r->options. */
 void rig_open(struct rig *r);
@@ -41,6 +45,12 @@ void rig_fill(struct rig *r, int count);
 
 /* Read all from the start and check that offsets continue; how many. */
 int64_t rig_count(struct rig *r);
+
+/* A reader of the directory of log "t", as another process has one. */
+struct dlog_reader *rig_follow(struct rig *r, int64_t from, bool sees_written);
+
+/* The reader gives what rig_fill() appended in [from, end), and then no more. */
+void rig_expect(struct dlog_reader *reader, int64_t from, int64_t end);
 
 /* Is there a file in the folder of the log? */
 bool rig_has_file(const struct rig *r, const char *name);

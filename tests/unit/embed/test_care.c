@@ -12,10 +12,7 @@
 static void small_segments(struct rig *r)
 {
     rig_init(r);
-    r->options.segment_bytes = 4096;
-    r->options.durability = DLOG_DURABILITY_OS;
-    r->options.batch_bytes = 300;
-    assert_int_equal(dlog_open(r->env, "t", &r->options, &r->log), DLOG_OK);
+    rig_open_small(r);
 }
 
 static void a_copy_gives_back_what_was_damaged(void **state)

@@ -144,6 +144,37 @@ static void retention_makes_room(void **state)
     atomic_store(&free_mib, 0);
 }
 
+static void a_full_disk_takes_what_a_reader_keeps(void **state)
+{
+    struct dlog_record record = rig_record("some value");
+    int64_t until = now_ms() + OUR_MS_MAX;
+    struct dlog_reader_options options;
+    struct dlog_reader *reader;
+    struct rig r;
+
+    atomic_store(&free_mib, 900);
+    rig_init(&r);
+    r.options.retention_bytes = 0;
+    r.options.keep_unread_bytes = -1;
+    rig_open_small(&r);
+    dlog_reader_options_init(&options, sizeof(options));
+    options.name = "gone";
+    assert_int_equal(dlog_reader_open(r.log, 0, &options, &reader), DLOG_OK);
+    dlog_reader_close(reader);
+    rig_fill(&r, 1000);
+    assert_int_equal(dlog_start_offset(r.log), 0);
+    atomic_store(&free_mib, 60);
+    while (dlog_start_offset(r.log) == 0) {
+        int e = dlog_append(r.log, &record, NULL);
+
+        assert_true((e == DLOG_OK || e == DLOG_E_NO_SPACE) && now_ms() < until);
+        rig_sleep_ms(20);
+    }
+    rig_close(&r);
+    assert_non_null(strstr(r.trace, "reader gone has not read: the disk is full"));
+    atomic_store(&free_mib, 0);
+}
+
 enum { NOT_ALLOWED = 77 };
 
 /* Mounts that nobody else sees. */
@@ -265,4 +296,5 @@ TESTS(test_disk, cmocka_unit_test(trimming_makes_room),
       cmocka_unit_test(a_read_only_file_system_is_told),
       cmocka_unit_test(a_full_disk_is_told_and_over),
       cmocka_unit_test(a_nearly_full_disk_slows_down), cmocka_unit_test(limits_can_be_off),
-      cmocka_unit_test(retention_makes_room));
+      cmocka_unit_test(retention_makes_room),
+      cmocka_unit_test(a_full_disk_takes_what_a_reader_keeps));
