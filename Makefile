@@ -62,7 +62,7 @@ all: build/build.ninja ## the whole release build: programs, library, manual pag
 	$(Q)$(NINJA) -C build --quiet
 
 programs: build/build.ninja ## only build/dlogd and build/dlog
-	$(Q)[ -e build/dlogd ] || echo "building dlogd and dlog: the first time that takes a minute or two"
+	$(Q)[ -e build/dlogd ] || echo "building dlogd and dlog: the first time that takes about a minute"
 	$(Q)$(NINJA) -C build --quiet dlogd dlog
 
 run: deps-build programs ## install what is missing, build, start a broker on 127.0.0.1:9092 (ARGS=...)

@@ -30,6 +30,11 @@ def tools(engine):
              "--delete-config retention.ms", "")
         says("kafka-configs --describe --topic orders", r"\ASETTING.*\ncleanup.policy +compact,delete.*\nsegment.ms +800000.*\n\Z")
 
+        for password in ("first", "second"):     # as Testcontainers for Node.js does it with ZooKeeper
+            broker.execute("kafka-configs", "--alter", "--zookeeper", "localhost:2181", "--entity-type", "users", "--entity-name", "ann",
+                           "--add-config", f"SCRAM-SHA-256=[password={password}]")
+        says("kafka-configs --describe --entity-type users", r"ann +yes")
+
         says("kafka-console-producer --topic orders --property parse.key=true --property key.separator=:", "", text="k:one\nk:two\n")
         consume = "/opt/bitnami/kafka/bin/kafka-console-consumer.sh --topic orders --from-beginning"
         says(f"{consume} --max-messages 2 --group g --property print.key=true --property print.offset=true",
