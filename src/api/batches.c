@@ -3,6 +3,7 @@
 #include "api/records_priv.h"
 #include "base/hash.h"
 #include "base/sort.h"
+#include "os/os.h"
 #include "proto/walk.h"
 #include "record/batch.h"
 #include "record/put.h"
@@ -294,7 +295,8 @@ static enum err make_many(const struct making *m, struct api_batches *out)
 enum err api_batches_make(struct api_shard *shard, struct arena *arena,
                           const struct proto_produce_request *in, struct api_batches *batches)
 {
-    const struct making m = {shard, &shard->builder, arena, in, loop_wall_ms(shard->loop)};
+    const struct making m = {shard, &shard->builder, arena, in,
+                             os_stamp_ms(loop_os(shard->loop), loop_wall_ms(shard->loop))};
     size_t pos = 0;
     enum err e;
 

@@ -4,6 +4,7 @@
 #include "api/produce_priv.h"
 #include "api/route_priv.h"
 #include "base/mem.h"
+#include "os/os.h"
 #include "wire/api.h"
 #include "wire/error.h"
 #include "wire/produce.h"
@@ -238,7 +239,8 @@ bool api_bundle_join(struct produce *p, int32_t partition)
     if (b == NULL)
         return false;
     p->first = b->builder.record_count;
-    e = api_batches_add(&b->builder, &p->arena, &p->in, loop_wall_ms(p->shard->loop));
+    e = api_batches_add(&b->builder, &p->arena, &p->in,
+                        os_stamp_ms(loop_os(p->shard->loop), loop_wall_ms(p->shard->loop)));
     if (e != E_OK) { /* it will be told when it comes alone */
         if (list_is_empty(&b->produces))
             bundle_free(b);

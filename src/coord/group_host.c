@@ -143,7 +143,8 @@ static void on_timer(struct loop_timer *timer)
         loop_timer_start(loop, timer, loop_now_ms(loop) + COORD_RETRY_MS);
         return;
     }
-    if (groups_expire(host->groups, loop_now_ms(loop), loop_wall_ms(loop), &step->update) != E_OK)
+    if (groups_expire(host->groups, loop_now_ms(loop),
+                      os_stamp_ms(loop_os(loop), loop_wall_ms(loop)), &step->update) != E_OK)
         record_list_clear(&step->update.records);
     (void)step_finish(step);
 }
@@ -230,7 +231,7 @@ static enum err run(struct group_host *host, struct coord_call *call, struct ste
     struct loop *loop = host->coord->options.loop;
     const struct group_call who = {.token = call->token,
                                    .now_ms = loop_now_ms(loop),
-                                   .wall_ms = loop_wall_ms(loop),
+                                   .wall_ms = os_stamp_ms(loop_os(loop), loop_wall_ms(loop)),
                                    .version = call->version,
                                    .client_id = call->client_id,
                                    .client_host = call->client_host,

@@ -130,8 +130,9 @@ static struct txn_call now_of(const struct txn_host *host)
 {
     const struct loop *loop = host->coord->options.loop;
 
-    return (struct txn_call){
-        .now_ms = loop_now_ms(loop), .wall_ms = loop_wall_ms(loop), .free_id = -1};
+    return (struct txn_call){.now_ms = loop_now_ms(loop),
+                             .wall_ms = os_stamp_ms(loop_os(loop), loop_wall_ms(loop)),
+                             .free_id = -1};
 }
 
 /* ---- markers ---- */

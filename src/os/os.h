@@ -43,6 +43,18 @@ void os_set_time_bounds(struct os *os, int64_t earliest_ms, int64_t latest_ms);
 int64_t os_earliest_ms(struct os *os); /* never later than the wall clock */
 int64_t os_latest_ms(struct os *os);   /* never earlier than it */
 
+/*
+ * The time to store with something: `wall_ms`, unless that is far behind the latest time. Another
+ * node would delete what has a stamp that is too old.
+ */
+static inline int64_t os_stamp_ms(struct os *os, int64_t wall_ms)
+{
+    enum { BEHIND_MS_MAX = 60000 };
+    int64_t latest_ms = os_latest_ms(os);
+
+    return latest_ms < OS_TIME_UNKNOWN && latest_ms - wall_ms > BEHIND_MS_MAX ? latest_ms : wall_ms;
+}
+
 /* How many files and connections this process may have open, after asking for as many as it may. */
 int64_t os_files_max(struct os *os);
 

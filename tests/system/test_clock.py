@@ -31,6 +31,14 @@ def write(bootstrap, topic, count=2000):
         producer.poll(0)
     require(producer.flush(TIMEOUT_S) == 0 and not failed, f"not taken: {failed[:1]}")
 
+def append_time_s(bootstrap, topic):
+    """That the broker gives a new record."""
+    stamps = []
+    producer = ck.Producer({"bootstrap.servers": bootstrap, "log_level": 0})
+    producer.produce(topic, b"now", on_delivery=lambda error, message: stamps.append(error or message.timestamp()))
+    require(producer.flush(TIMEOUT_S) == 0 and stamps[0][0] == ck.TIMESTAMP_LOG_APPEND_TIME, f"{stamps}")
+    return stamps[0][1] / 1000
+
 def first(bootstrap, topic):
     consumer = ck.Consumer({"bootstrap.servers": bootstrap, "group.id": "reader", "log_level": 0})
     low, _ = consumer.get_watermark_offsets(ck.TopicPartition(topic, 0), TIMEOUT_S)
@@ -53,6 +61,7 @@ def of_a_leader(args):
         cluster.nodes[2].before = trouble.command()
         with cluster:
             create(cluster.bootstrap, "t", [2, 1, 3])
+            create(cluster.bootstrap, "stamped", [2, 1, 3], message_timestamp_type="LogAppendTime")
             write(cluster.bootstrap, "t")
             with trouble.clock(WEEK_S + HOUR_S):
                 cluster.wait_for("the skew is measured", lambda: skew_s(cluster.http[2]) > WEEK_S)
@@ -62,6 +71,8 @@ def of_a_leader(args):
             with trouble.clock(-3 * HOUR_S):
                 cluster.wait_for("the skew is measured", lambda: skew_s(cluster.http[2]) < -2 * HOUR_S)
                 write(cluster.bootstrap, "t", 10)       # three hours ahead of their leader's clock
+                behind_s = time.time() - append_time_s(cluster.bootstrap, "stamped")
+                require(abs(behind_s) < HOUR_S, f"a record is stamped {behind_s:.0f} s too early, and the next leader deletes it")
             cluster.wait_for("it is right again", lambda: abs(skew_s(cluster.http[2])) < 60)
             require(first(cluster.bootstrap, "t") == 0, "records are deleted")
 

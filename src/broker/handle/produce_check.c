@@ -270,7 +270,7 @@ bool produce_check(struct produce *p, struct produce_part *part)
         return false;
     }
     if (settings->is_log_append_time) {
-        part->append_time_ms = loop_wall_ms(shard->loop);
+        part->append_time_ms = os_stamp_ms(loop_os(shard->loop), loop_wall_ms(shard->loop));
         batch_patch_log_append_time(part->append.bytes, part->append_time_ms);
     } else if (summary.walked && summary.max_timestamp != summary.header.max_timestamp) {
         batch_patch_max_timestamp(part->append.bytes, summary.max_timestamp);
