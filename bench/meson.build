@@ -67,7 +67,7 @@ if 'embed' in module_deps # libdlog beside what is installed of other stores
     endif
     peer_args += '-DHAS_' + name.to_upper() + '=' + (peer.found() ? '1' : '0')
   endforeach
-  executable('storage', 'storage.c', 'storage_logs.c', 'storage_peers.c', peer_sources,
+  executable('storage', 'storage.c', 'storage_follow.c', 'storage_logs.c', 'storage_peers.c', peer_sources,
     include_directories: src_include, c_args: peer_args,
     dependencies: [module_deps['embed'], peers, threads])
 endif

@@ -108,6 +108,41 @@ static void lmdb_close(void *store)
     free(l);
 }
 
+static void *lmdb_follow(const char *dir, bool is_durable)
+{
+    struct lmdb *l = storage_alloc(sizeof(*l));
+    char path[STORAGE_PATH_SIZE];
+    MDB_txn *txn;
+
+    snprintf(path, sizeof(path), "%s/lmdb", dir);
+    lmdb_check(mdb_env_create(&l->env));
+    lmdb_check(mdb_env_open(l->env, path, MDB_NOSUBDIR | MDB_RDONLY, 0644));
+    lmdb_check(mdb_txn_begin(l->env, NULL, MDB_RDONLY, &txn));
+    lmdb_check(mdb_dbi_open(txn, NULL, 0, &l->dbi));
+    lmdb_check(mdb_txn_commit(txn));
+    return l;
+}
+
+static void lmdb_catch_up(void *reader, struct storage_seen *seen)
+{
+    struct lmdb *l = reader;
+    MDB_cursor *cursor;
+    char key[8];
+    MDB_val k = {sizeof(key), key}, v;
+    MDB_txn *txn;
+
+    storage_key(seen->count, key);
+    lmdb_check(mdb_txn_begin(l->env, NULL, MDB_RDONLY, &txn));
+    lmdb_check(mdb_cursor_open(txn, l->dbi, &cursor));
+    for (MDB_cursor_op op = MDB_SET_RANGE; mdb_cursor_get(cursor, &k, &v, op) == 0; op = MDB_NEXT)
+        storage_see(seen, v.mv_data, v.mv_size);
+    mdb_cursor_close(cursor);
+    mdb_txn_abort(txn);
+}
+
+static const struct storage_follower follower = {lmdb_follow, lmdb_catch_up, NULL};
+
 const struct storage_peer storage_lmdb = {
-    "LMDB", lmdb_open, lmdb_append, lmdb_close, lmdb_read_all, lmdb_read_at, lmdb_find, NULL, true,
+    "LMDB",       lmdb_open, lmdb_append, lmdb_close, lmdb_read_all,
+    lmdb_read_at, lmdb_find, NULL,        true,       &follower,
 };

@@ -55,18 +55,24 @@ static void rocks_append(void *store, const struct storage_batch *batch)
     rocksdb_writebatch_destroy(records);
 }
 
-static void rocks_read_all(void *store, struct storage_seen *seen)
+static void see_rest(rocksdb_iterator_t *it, struct storage_seen *seen)
 {
-    struct rocks *r = store;
-    rocksdb_iterator_t *it = rocksdb_create_iterator(r->db, r->read);
-
-    for (rocksdb_iter_seek_to_first(it); rocksdb_iter_valid(it); rocksdb_iter_next(it)) {
+    for (; rocksdb_iter_valid(it); rocksdb_iter_next(it)) {
         size_t size;
         const char *value = rocksdb_iter_value(it, &size);
 
         storage_see(seen, value, size);
     }
     rocksdb_iter_destroy(it);
+}
+
+static void rocks_read_all(void *store, struct storage_seen *seen)
+{
+    struct rocks *r = store;
+    rocksdb_iterator_t *it = rocksdb_create_iterator(r->db, r->read);
+
+    rocksdb_iter_seek_to_first(it);
+    see_rest(it, seen);
 }
 
 static void rocks_read_at(void *store, int64_t number, struct storage_seen *seen)
@@ -115,7 +121,41 @@ static void rocks_close(void *store)
     free(r);
 }
 
+/* A secondary instance, which reads the write-ahead log of the first. */
+static void *rocks_follow(const char *dir, bool is_durable)
+{
+    struct rocks *r = storage_alloc(sizeof(*r));
+    char path[STORAGE_PATH_SIZE], own[STORAGE_PATH_SIZE];
+    char *error = NULL;
+
+    snprintf(path, sizeof(path), "%s/rocksdb", dir);
+    snprintf(own, sizeof(own), "%s/rocksdb-secondary", dir);
+    r->options = rocksdb_options_create();
+    rocksdb_options_set_max_open_files(r->options, -1);
+    r->read = rocksdb_readoptions_create();
+    r->db = rocksdb_open_as_secondary(r->options, path, own, &error);
+    rocks_check(error);
+    return r;
+}
+
+static void rocks_catch_up(void *reader, struct storage_seen *seen)
+{
+    struct rocks *r = reader;
+    rocksdb_iterator_t *it;
+    char *error = NULL;
+    char key[8];
+
+    rocksdb_try_catch_up_with_primary(r->db, &error);
+    rocks_check(error);
+    it = rocksdb_create_iterator(r->db, r->read);
+    storage_key(seen->count, key);
+    rocksdb_iter_seek(it, key, sizeof(key));
+    see_rest(it, seen);
+}
+
+static const struct storage_follower follower = {rocks_follow, rocks_catch_up, NULL};
+
 const struct storage_peer storage_rocksdb = {
     "RocksDB",     rocks_open, rocks_append,  rocks_close, rocks_read_all,
-    rocks_read_at, rocks_find, rocks_compact, true,
+    rocks_read_at, rocks_find, rocks_compact, true,        &follower,
 };

@@ -117,7 +117,27 @@ static void lite_close(void *store)
     free(l);
 }
 
+static void *lite_follow(const char *dir, bool is_durable)
+{
+    struct lite *l = storage_alloc(sizeof(*l));
+    char path[STORAGE_PATH_SIZE];
+
+    snprintf(path, sizeof(path), "%s/sqlite", dir);
+    if (sqlite3_open_v2(path, &l->db, SQLITE_OPEN_READONLY, NULL) != SQLITE_OK)
+        storage_die(path, "cannot be opened");
+    l->all = lite_prepare(l, "select value from log where id > ? order by id");
+    return l;
+}
+
+static void lite_catch_up(void *reader, struct storage_seen *seen)
+{
+    sqlite3_bind_int64(((struct lite *)reader)->all, 1, seen->count);
+    lite_read_all(reader, seen);
+}
+
+static const struct storage_follower follower = {lite_follow, lite_catch_up, NULL};
+
 const struct storage_peer storage_sqlite = {
     "SQLite",     lite_open, lite_append, lite_close, lite_read_all,
-    lite_read_at, lite_find, NULL,        true,
+    lite_read_at, lite_find, NULL,        true,       &follower,
 };

@@ -27,13 +27,7 @@
 
 #include "dlog.h"
 
-enum {
-    GROUP_MAX = 100,
-    THREADS_MAX = 256,
-    PAIRS_MAX = 101,
-    READ_COUNT = 300000,
-    RECORD_SIZE = 100
-};
+enum { GROUP_MAX = 100, THREADS_MAX = 256, READ_COUNT = 300000, RECORD_SIZE = 100 };
 
 static uint8_t value[1024];
 
@@ -123,6 +117,11 @@ static void dlog_peer_append(void *store, const struct storage_batch *batch)
     append(((struct ours *)store)->log, batch);
 }
 
+void storage_dlog_flush(void *store)
+{
+    must(dlog_flush(((struct ours *)store)->log), "flush");
+}
+
 static void dlog_peer_close(void *store)
 {
     struct ours *ours = store;
@@ -176,9 +175,16 @@ static void dlog_peer_compact(void *store)
 }
 
 const struct storage_peer storage_dlog = {
-    "libdlog",       dlog_peer_open,     dlog_peer_append,
-    dlog_peer_close, dlog_peer_read_all, dlog_peer_read_at,
-    dlog_peer_find,  dlog_peer_compact,  true,
+    "libdlog",
+    dlog_peer_open,
+    dlog_peer_append,
+    dlog_peer_close,
+    dlog_peer_read_all,
+    dlog_peer_read_at,
+    dlog_peer_find,
+    dlog_peer_compact,
+    true,
+    &storage_dlog_follower,
 };
 
 /* ---- rows ---- */
@@ -220,7 +226,7 @@ static int remove_one(const char *path, const struct stat *stat, int type, struc
     return at->level == 0 ? 0 : remove(path);
 }
 
-static void empty(const char *dir)
+void storage_empty(const char *dir)
 {
     nftw(dir, remove_one, 16, FTW_DEPTH | FTW_PHYS);
 }
@@ -236,7 +242,7 @@ static double run_append(const char *dir, const struct storage_peer *peer, const
     pthread_t threads[THREADS_MAX];
     double begin, end;
 
-    empty(dir);
+    storage_empty(dir);
     work.store = peer == &storage_dlog ? open_ours(dir, row->durability, 0)
                                        : peer->open(dir, row->durability == DLOG_DURABILITY_ALWAYS);
     begin = storage_now();
@@ -249,7 +255,7 @@ static double run_append(const char *dir, const struct storage_peer *peer, const
     for (int i = 0; i < row->threads; i++)
         pthread_join(threads[i], NULL);
     if (peer == &storage_dlog) /* the only one that collects records in memory */
-        must(dlog_flush(((struct ours *)work.store)->log), "flush");
+        storage_dlog_flush(work.store);
     end = storage_now();
     peer->close(work.store);
     return (double)work.done / (end - begin);
@@ -264,7 +270,7 @@ static void fill(const struct storage_peer *peer, void *store, int keys)
 }
 
 /* Of this thread: reads wait for nobody, so what else the machine does need not be counted. */
-static double processor_time(void)
+double storage_processor_time(void)
 {
     struct timespec t;
 
@@ -285,11 +291,11 @@ static void check_seen(const struct storage_peer *peer, const struct storage_see
 static double run_read_all(const struct storage_peer *peer, void *store)
 {
     struct storage_seen seen = {0};
-    double begin = processor_time();
+    double begin = storage_processor_time();
 
     peer->read_all(store, &seen);
     check_seen(peer, &seen, READ_COUNT);
-    return READ_COUNT / (processor_time() - begin);
+    return READ_COUNT / (storage_processor_time() - begin);
 }
 
 /* Numbers of records that jump about. */
@@ -303,24 +309,24 @@ static double run_read_at(const struct storage_peer *peer, void *store)
 {
     enum { READS = 100000 };
     struct storage_seen seen = {0};
-    double begin = processor_time();
+    double begin = storage_processor_time();
     uint64_t seed = 1;
 
     for (int i = 0; i < READS; i++)
         peer->read_at(store, jump(&seed), &seen);
     check_seen(peer, &seen, READS);
-    return READS / (processor_time() - begin);
+    return READS / (storage_processor_time() - begin);
 }
 
 static double run_find(const struct storage_peer *peer, void *store)
 {
     enum { FINDS = 10000 };
-    double begin = processor_time();
+    double begin = storage_processor_time();
     uint64_t seed = 1;
 
     for (int i = 0; i < FINDS; i++)
         peer->find(store, jump(&seed));
-    return FINDS / (processor_time() - begin);
+    return FINDS / (storage_processor_time() - begin);
 }
 
 /* ---- ratios ---- */
@@ -332,47 +338,44 @@ static int compare(const void *a, const void *b)
     return x < y ? -1 : x > y;
 }
 
+void storage_sort(double *values, int count)
+{
+    qsort(values, (size_t)count, sizeof(values[0]), compare);
+}
+
 struct result {
-    double ratios[PAIRS_MAX];
+    double ratios[STORAGE_PAIRS_MAX];
     double ours;
     double theirs;
 };
 
 static void print(const char *name, const struct storage_peer *peer, struct result *r, int pairs)
 {
-    qsort(r->ratios, (size_t)pairs, sizeof(r->ratios[0]), compare);
+    storage_sort(r->ratios, pairs);
     printf("%-34s %-14s %7.2f (%.2f to %.2f)   last: %.0f against %.0f a second\n", name,
            peer->name, r->ratios[pairs / 2], r->ratios[0], r->ratios[pairs - 1], r->ours,
            r->theirs);
     fflush(stdout);
 }
 
-struct bench {
-    const char *dir;
-    const char *only;
-    const char *peer;
-    int pairs;
-    double seconds;
-};
-
-static bool is_wanted(const char *name, const char *text)
+bool storage_is_wanted(const char *name, const char *text)
 {
     return text == NULL || strstr(name, text) != NULL;
 }
 
-static void measure_append(const struct bench *b, const struct row *row)
+static void measure_append(const struct storage_bench *b, const struct row *row)
 {
     char name[100];
 
     snprintf(name, sizeof(name), "append %s %dB x%d, %d thread%s", DURABILITIES[row->durability],
              row->size, row->group, row->threads, row->threads > 1 ? "s" : "");
-    if (!is_wanted(name, b->only))
+    if (!storage_is_wanted(name, b->only))
         return;
     for (size_t p = 0; storage_peers[p] != NULL; p++) {
         const struct storage_peer *peer = storage_peers[p];
         struct result r = {0};
 
-        if (!is_wanted(peer->name, b->peer))
+        if (!storage_is_wanted(peer->name, b->peer))
             continue;
         for (int i = -1; i < b->pairs; i++) {
             bool is_first = i % 2 == 0;
@@ -389,7 +392,7 @@ static void measure_append(const struct bench *b, const struct row *row)
     }
 }
 
-static void measure_appends(const struct bench *b)
+static void measure_appends(const struct storage_bench *b)
 {
     enum { DURABILITY_COUNT = 3, SIZE_COUNT = 2, GROUP_COUNT = 2, THREAD_COUNT = 3 };
     enum { COUNT = DURABILITY_COUNT * SIZE_COUNT * GROUP_COUNT * THREAD_COUNT };
@@ -414,18 +417,18 @@ static bool can(const struct storage_peer *peer, read_fn *run)
                                 : peer->find != NULL;
 }
 
-static void measure_read(const struct bench *b, const char *name, read_fn *run)
+static void measure_read(const struct storage_bench *b, const char *name, read_fn *run)
 {
-    if (!is_wanted(name, b->only))
+    if (!storage_is_wanted(name, b->only))
         return;
     for (size_t p = 0; storage_peers[p] != NULL; p++) {
         const struct storage_peer *peer = storage_peers[p];
         struct result r = {0};
         void *ours, *theirs;
 
-        if (!can(peer, run) || !is_wanted(peer->name, b->peer))
+        if (!can(peer, run) || !storage_is_wanted(peer->name, b->peer))
             continue;
-        empty(b->dir);
+        storage_empty(b->dir);
         ours = storage_dlog.open(b->dir, false);
         theirs = peer->open(b->dir, false);
         fill(&storage_dlog, ours, 0);
@@ -446,30 +449,30 @@ static void measure_read(const struct bench *b, const char *name, read_fn *run)
 static double run_open_read_all(const struct storage_peer *peer, const char *dir)
 {
     struct storage_seen seen = {0};
-    double begin = processor_time();
+    double begin = storage_processor_time();
     void *store = peer->open(dir, false);
     double rate;
 
     peer->read_all(store, &seen);
-    rate = READ_COUNT / (processor_time() - begin);
+    rate = READ_COUNT / (storage_processor_time() - begin);
     check_seen(peer, &seen, READ_COUNT);
     peer->close(store);
     return rate;
 }
 
-static void measure_open_read(const struct bench *b)
+static void measure_open_read(const struct storage_bench *b)
 {
     const char *name = "open and read all, 100B";
 
-    if (!is_wanted(name, b->only))
+    if (!storage_is_wanted(name, b->only))
         return;
     for (size_t p = 0; storage_peers[p] != NULL; p++) {
         const struct storage_peer *both[] = {&storage_dlog, storage_peers[p]};
         struct result r = {0};
 
-        if (!both[1]->lasts || !is_wanted(both[1]->name, b->peer))
+        if (!both[1]->lasts || !storage_is_wanted(both[1]->name, b->peer))
             continue;
-        empty(b->dir);
+        storage_empty(b->dir);
         for (int i = 0; i < 2; i++) {
             void *store = both[i]->open(b->dir, false);
 
@@ -493,7 +496,7 @@ static double run_compact(const char *dir, const struct storage_peer *peer)
     double begin;
     void *store;
 
-    empty(dir);
+    storage_empty(dir);
     store = peer == &storage_dlog ? open_ours(dir, DLOG_DURABILITY_OS, SEGMENT_BYTES)
                                   : peer->open(dir, false);
     fill(peer, store, KEYS);
@@ -504,17 +507,17 @@ static double run_compact(const char *dir, const struct storage_peer *peer)
     return READ_COUNT / begin;
 }
 
-static void measure_compact(const struct bench *b)
+static void measure_compact(const struct storage_bench *b)
 {
     const char name[] = "compact, 100B, 3,000 keys";
 
-    if (!is_wanted(name, b->only))
+    if (!storage_is_wanted(name, b->only))
         return;
     for (size_t p = 0; storage_peers[p] != NULL; p++) {
         const struct storage_peer *peer = storage_peers[p];
         struct result r = {0};
 
-        if (peer->compact == NULL || !is_wanted(peer->name, b->peer))
+        if (peer->compact == NULL || !storage_is_wanted(peer->name, b->peer))
             continue;
         for (int i = -1; i < b->pairs; i++) {
             r.ours = run_compact(b->dir, &storage_dlog);
@@ -540,7 +543,7 @@ static void write_and_die(const char *dir, int64_t gib)
     raise(SIGKILL);
 }
 
-static void measure_open(const struct bench *b, int64_t gib)
+static void measure_open(const struct storage_bench *b, int64_t gib)
 {
     struct dlog_stats stats = {.size = sizeof(stats)};
     struct dlog *log;
@@ -566,7 +569,7 @@ static void measure_open(const struct bench *b, int64_t gib)
 
 int main(int argc, char **argv)
 {
-    struct bench b = {.pairs = 3, .seconds = 0.3};
+    struct storage_bench b = {.pairs = 3, .seconds = 0.3};
     int64_t open_gib = 0;
     int logs = 0;
 
@@ -586,7 +589,8 @@ int main(int argc, char **argv)
         else
             argc = 0;
     }
-    if (argc < 2 || argc % 2 != 0 || argv[1][0] == '-' || b.pairs < 1 || b.pairs > PAIRS_MAX) {
+    if (argc < 2 || argc % 2 != 0 || argv[1][0] == '-' || b.pairs < 1 ||
+        b.pairs > STORAGE_PAIRS_MAX) {
         fprintf(stderr, "usage: storage DIR [--pairs N] [--seconds S] [--only TEXT] [--peer TEXT] "
                         "[--open GIB] [--logs N]\n");
         return 2;
@@ -595,20 +599,21 @@ int main(int argc, char **argv)
     mkdir(b.dir, 0755); /* it may be there */
     memset(value, 'x', sizeof(value));
     if (open_gib > 0 || logs > 0) {
-        empty(b.dir);
+        storage_empty(b.dir);
         if (open_gib > 0)
             measure_open(&b, open_gib);
         else
             storage_measure_logs(b.dir, logs);
-        empty(b.dir);
+        storage_empty(b.dir);
         return 0;
     }
+    storage_measure_following(&b); /* it forks, so before any store has started threads */
     measure_appends(&b);
     measure_open_read(&b);
     measure_read(&b, "read all again, 100B", run_read_all);
     measure_read(&b, "read one at random, 100B", run_read_at);
     measure_read(&b, "find a time, 100B", run_find);
     measure_compact(&b);
-    empty(b.dir);
+    storage_empty(b.dir);
     return 0;
 }

@@ -27,6 +27,13 @@ struct storage_seen {
 
 void storage_see(struct storage_seen *seen, const void *value, size_t size);
 
+/* A reader in another process than the one that has the store open. It ends with its process. */
+struct storage_follower {
+    void *(*open)(const char *dir, bool is_durable);
+    void (*catch_up)(void *reader, struct storage_seen *seen); /* all from seen->count on */
+    void (*wait)(void *reader, struct storage_seen *seen); /* asleep, for one; NULL: it cannot */
+};
+
 struct storage_peer {
     const char *name;
 
@@ -43,6 +50,7 @@ struct storage_peer {
     void (*find)(void *store, int64_t number); /* the first record of that number, or a later */
     void (*compact)(void *store);              /* leave the last record of each key */
     bool lasts; /* after close(), open() in the same directory finds all again */
+    const struct storage_follower *follower; /* NULL: not compared */
 };
 
 extern const struct storage_peer storage_dlog;
@@ -64,6 +72,26 @@ void storage_key(int64_t number, char key[8]); /* big-endian: keys have the orde
 void *storage_alloc(size_t size);              /* zeros */
 double storage_now(void);                      /* seconds */
 _Noreturn void storage_die(const char *what, const char *why);
+
+/* storage_follow.c: rows of a reader in a second process. */
+struct storage_bench {
+    const char *dir;
+    const char *only;
+    const char *peer;
+    int pairs;
+    double seconds;
+};
+
+enum { STORAGE_PAIRS_MAX = 101 };
+
+extern const struct storage_follower storage_dlog_follower;
+void storage_measure_following(const struct storage_bench *b);
+
+void storage_dlog_flush(void *store);
+void storage_empty(const char *dir);
+bool storage_is_wanted(const char *name, const char *text);
+double storage_processor_time(void); /* of this thread, seconds */
+void storage_sort(double *values, int count);
 
 /* storage_logs.c: `count` logs in one environment in the empty directory. */
 void storage_measure_logs(const char *dir, int count);

@@ -36,15 +36,15 @@ class Installed:
     def flags(self, *args):
         return run(["pkg-config", *args, "dlog"], env=self.env).split()
 
-    def compile(self, compiler, source, is_static=False):
+    def compile(self, compiler, source, is_static=False, first=()):
         program = os.path.join(self.folder, "program")
-        language = ["-x", "c++", "-std=c++11"] if "++" in compiler else ["-std=c99"]
+        language = ["-x", "c++", "-std=c++17" if source.endswith(".cpp") else "-std=c++11"] if "++" in compiler else ["-std=c99"]
         if is_static:   # the archive, and what pkg-config says that it needs
             libs = self.flags("--libs", "--static")
             libs[libs.index("-ldlog")] = os.path.join(self.lib, "libdlog.a")
         else:
             libs = self.flags("--libs")
-        run([compiler, *WARNINGS, "-D_POSIX_C_SOURCE=200809L", *self.flags("--cflags"), "-pthread",
+        run([compiler, *first, *WARNINGS, "-D_POSIX_C_SOURCE=200809L", *self.flags("--cflags"), "-pthread",
              *language, source, "-x", "none", "-o", program, *libs])
         return program
 
@@ -63,6 +63,20 @@ def check_manual(installed):
         [page] = run(["find", installed.folder, "-name", name + ".3"]).split()
         text = open(page, encoding="utf-8").read()
         assert text.count(name.replace("_", "\\_")) + text.count(name) >= 2, f"{page} says nothing about it"
+
+def check_silent(installed, compiler, source, *first):
+    """A program that prints what is wrong."""
+    out, _ = installed.start(installed.compile(compiler, source, first=first))
+    assert out == "", out
+
+
+def check_released_header(installed, source):
+    """Programs that were built with the header of 0.1 run with this library."""
+    header = "-I" + os.path.join(source, "tests/system/embed/0.1")
+    check_silent(installed, "cc", os.path.join(source, "tests/system/embed/old_program.c"), header)
+    for name, check in (("tail", check_tail), ("group_commit", check_group_commit)):
+        check(installed, installed.compile("cc", os.path.join(source, "examples", name + ".c"), first=[header]))
+
 
 def check_hello(installed, program):
     out, folder = installed.start(program)
@@ -99,6 +113,11 @@ def main(build, source):
                                                ("C, static", "cc", True)):
                 tap.run(f"{name} in {title}", lambda c=check, p=path, x=compiler, i=is_static:
                         c(installed, installed.compile(x, p, i)))
+        for name in ("wal", "sensor", "queue"):     # test_examples.py runs them
+            tap.run(f"{name} compiles", installed.compile, "cc", os.path.join(source, "examples", name + ".c"))
+        tap.run("dlog.hpp", check_silent, installed, "c++", os.path.join(source, "tests/system/embed/wrapper.cpp"),
+                "-Wshadow", "-Wpedantic")
+        tap.run("the header of 0.1", check_released_header, installed, source)
         tap.run("manual pages", check_manual, installed)
     finally:
         shutil.rmtree(folder)
