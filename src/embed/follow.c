@@ -151,15 +151,16 @@ void embed_follow_close(struct embed_follow *f)
 enum err embed_follow_resolve(struct embed_follow *f, int64_t from, int64_t *offset_out)
 {
     struct log_tail_bounds b;
-    enum err e = log_tail_bounds(f->tail, &b);
+    enum err e;
 
+    if (from == DLOG_FROM_START)
+        return log_tail_start(f->tail, offset_out);
+    e = log_tail_bounds(f->tail, &b);
     if (e == E_OK && (from == DLOG_FROM_END ? b.is_unknown : from > b.end_offset))
         e = log_tail_written_end(f->tail, &b.end_offset);
     if (e != E_OK)
         return e;
-    if (from == DLOG_FROM_START)
-        from = b.start_offset;
-    else if (from == DLOG_FROM_END)
+    if (from == DLOG_FROM_END)
         from = b.end_offset;
     if (from < b.start_offset || from > b.end_offset)
         return E_OUT_OF_RANGE;

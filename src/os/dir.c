@@ -511,7 +511,7 @@ static int take_lock(int fd)
     return failed != 0 && errno == EINVAL ? 0 : failed; /* a system that lacks them */
 }
 
-bool os_is_named(int at, const char *name, int fd)
+static bool is_named(int at, const char *name, int fd)
 {
     struct stat named, opened;
 
@@ -530,7 +530,7 @@ static enum err lock_file(int at, const char *name, int *fd_out)
             return os_err_from_errno(errno);
         if (take_lock(fd) != 0)
             e = errno == EWOULDBLOCK || errno == EACCES ? E_BUSY : os_err_from_errno(errno);
-        if (e == E_OK && os_is_named(at, name, fd)) {
+        if (e == E_OK && is_named(at, name, fd)) {
             *fd_out = fd;
             return E_OK;
         }

@@ -19,6 +19,8 @@ struct os_file {
     int fd;
     bool leaves_syncs; /* as its directory's handle */
     atomic_int ref_count;
+    ino_t inode; /* with the device, once os_file_is_named() has asked; else 0 */
+    dev_t device;
 };
 
 static const mode_t FILE_PERMISSIONS = 0644;
@@ -267,7 +269,16 @@ void os_file_forget(struct os_file *file, int64_t pos, int64_t size)
 
 bool os_file_is_named(struct os_file *file, struct os_dir *dir, const char *name)
 {
-    return os_is_named(dir->fd, name, file->fd);
+    struct stat status;
+
+    if (file->inode == 0) {
+        if (fstat(file->fd, &status) != 0)
+            return false;
+        file->inode = status.st_ino;
+        file->device = status.st_dev;
+    }
+    return fstatat(dir->fd, name, &status, 0) == 0 && status.st_ino == file->inode &&
+           status.st_dev == file->device;
 }
 
 enum err os_file_claim(struct os_file *file, int64_t pos)

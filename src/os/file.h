@@ -85,7 +85,7 @@ bool os_file_is_in_memory(struct os_file *file, int64_t pos, int64_t size);
  */
 void os_file_forget(struct os_file *file, int64_t pos, int64_t size);
 
-/* Does `name` in `dir` still lead to this file? False also when that cannot be told. */
+/* Does `name` still lead to this file? False when that cannot be told. One thread at a time. */
 bool os_file_is_named(struct os_file *file, struct os_dir *dir, const char *name);
 
 /*

@@ -37,9 +37,6 @@ bool os_device_skips_flushes(const char *root, dev_t device, const char *release
  */
 int os_open_at(int at, const char *name, int flags, mode_t permissions);
 
-/* Does `name` in the directory `at` lead to the file that `fd` has open? */
-bool os_is_named(int at, const char *name, int fd);
-
 struct os_dir {
     struct os *os;
     int fd;

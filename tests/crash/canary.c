@@ -173,6 +173,7 @@ static void hunt(void)
 {
     const struct trial_options options = {.disks = trial_set_new(),
                                           .draws = DRAWS,
+                                          .is_unfollowed = true,
                                           .nested_of = NESTED_OF,
                                           .only_boundary = -1,
                                           .only_state = -1,

@@ -535,7 +535,7 @@ struct trial *trial_new(const char *workload, uint64_t seed, const struct trial_
 
 void trial_follow(struct trial *t)
 {
-    t->is_followed = true;
+    t->is_followed = !t->options.is_unfollowed;
     follower_init(&t->durable, t->disk, false);
     follower_init(&t->written, t->disk, true);
     follower_init(&t->slow, t->disk, true);

@@ -27,6 +27,7 @@ struct trial_options {
     int turns;               /* only one boundary of so many is looked at; 0: all */
     int turn;                /* which one: below `turns` */
     bool is_verbose;
+    bool is_unfollowed;    /* no readers of other processes: canaries are found sooner */
     int64_t only_boundary; /* -1: all */
     int only_state;        /* -1: all */
     bool is_late;          /* disk.h: a canary */

@@ -47,6 +47,17 @@ static bool tries_again(struct log_tail *t, struct tries *tries, enum err e)
     return true;
 }
 
+static enum err look(struct log_tail *t, struct report *report)
+{
+    struct tries tries = {0};
+    enum err e;
+
+    do
+        e = begin_try(t, &tries, report);
+    while (tries_again(t, &tries, e));
+    return e;
+}
+
 /* The root says whether a broker replicates the log. Others do without it. */
 static enum err open_root(struct log_tail *t, struct os *os, const struct log_tail_open *open,
                           struct report *report)
@@ -67,7 +78,6 @@ enum err log_tail_open(struct os *os, const struct log_tail_open *open, struct l
                        struct report *report)
 {
     struct log_tail *t = mem_alloc_zero(sizeof(*t));
-    struct tries tries = {0};
     enum err e;
 
     if (t == NULL)
@@ -77,11 +87,8 @@ enum err log_tail_open(struct os *os, const struct log_tail_open *open, struct l
     e = os_dir_open(os, open->path, false, &t->dir);
     if (e == E_OK)
         e = open_root(t, os, open, report);
-    if (e == E_OK) {
-        do
-            e = begin_try(t, &tries, report);
-        while (tries_again(t, &tries, e));
-    }
+    if (e == E_OK)
+        e = look(t, report);
     if (e != E_OK) {
         log_tail_close(t);
         return e;
@@ -137,6 +144,15 @@ enum err log_tail_bounds(struct log_tail *t, struct log_tail_bounds *bounds_out)
     } while (tries_again(t, &tries, e));
     if (e == E_OK)
         *bounds_out = bounds;
+    return e;
+}
+
+enum err log_tail_start(struct log_tail *t, int64_t *offset_out)
+{
+    enum err e = look(t, NULL);
+
+    if (e == E_OK)
+        *offset_out = t->view.start_offset;
     return e;
 }
 

@@ -60,6 +60,9 @@ struct log_tail_bounds {
 
 NODISCARD enum err log_tail_bounds(struct log_tail *tail, struct log_tail_bounds *bounds_out);
 
+/* The start alone: to find the written end may take a scan from the recovery point on. */
+NODISCARD enum err log_tail_start(struct log_tail *tail, int64_t *offset_out);
+
 /* The end of all whole frames, whether this tail may give them or not. E_CORRUPT */
 NODISCARD enum err log_tail_written_end(struct log_tail *tail, int64_t *offset_out);
 
@@ -70,8 +73,8 @@ struct log_tail_frames {
 };
 
 /*
- * Fill `bytes` with frames, from the one that holds `offset` or the next there is: up to `size_max`
- * bytes, but the first frame whole. `bytes` is empty when there is none yet.
+ * Fill `bytes` with frames, from the one that holds `offset` or the next there is: about `size_max`
+ * bytes, and at most one frame more. `bytes` is empty when there is none yet.
  *
  *   E_OUT_OF_RANGE  below the start, or past the written end
  *   E_CORRUPT, E_FENCED

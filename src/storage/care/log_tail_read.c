@@ -6,8 +6,8 @@
 /* Reading on from the cursor. */
 enum { WINDOW_MIN = 4096 };
 
-/* Has the writer cut off the frame that was given last? E_FENCED */
-static enum err check_given(struct log_tail *t)
+/* Has the writer cut off the frame that was given last? `named` was just seen. E_FENCED */
+static enum err check_given(struct log_tail *t, const struct os_file *named)
 {
     const struct batch_header *h = &t->given.header;
     uint8_t bytes[BATCH_HEADER_SIZE];
@@ -18,7 +18,7 @@ static enum err check_given(struct log_tail *t)
 
     if (t->given.file == NULL || batch_next_offset(h) <= t->view.start_offset)
         return E_OK;
-    if (log_tail_has_file(t, t->given.file, t->given.segment, &i)) {
+    if (t->given.file == named || log_tail_has_file(t, t->given.file, t->given.segment, &i)) {
         e = os_file_read(t->given.file, t->given.pos, bytes, sizeof(bytes), &size);
         if (e != E_OK)
             return e;
@@ -58,24 +58,41 @@ static enum err read_more(const struct log_tail_cursor *c, size_t size, struct b
     return e;
 }
 
-/* A window of bytes at the cursor, and the rest of the first frame if the file has it. */
+/* How many bytes the last frame lacks; 0 also when it is no frame, or cheap to read again. */
+static size_t find_missing(const struct log_tail *t, struct slice bytes)
+{
+    struct batch_header h;
+
+    for (size_t pos = 0;; pos += batch_total_size(&h)) {
+        struct slice rest = slice_of(bytes.at + pos, bytes.size - pos);
+
+        if (frame_decode(t->view.format, rest, t->cursor.offset, &h) != E_OK)
+            return 0;
+        if (batch_total_size(&h) > rest.size)
+            return batch_total_size(&h) - rest.size;
+        if (batch_total_size(&h) < WINDOW_MIN)
+            return 0;
+    }
+}
+
+/* A window of bytes at the cursor, and the rest of a frame that it cuts if the file has that. */
 static enum err read_window(struct log_tail *t, size_t size_max, struct buf *bytes)
 {
     struct log_tail_cursor *c = &t->cursor;
     size_t window = c->window < size_max ? c->window : size_max;
-    struct batch_header h;
     int64_t file_size;
+    size_t missing;
     enum err e;
 
     buf_clear(bytes);
     e = read_more(c, window > WINDOW_MIN ? window : WINDOW_MIN, bytes);
-    if (e != E_OK || frame_decode(t->view.format, buf_slice(bytes), c->offset, &h) != E_OK ||
-        batch_total_size(&h) <= bytes->size)
+    missing = e == E_OK ? find_missing(t, buf_slice(bytes)) : 0;
+    if (missing == 0)
         return e;
     e = os_file_size(c->file, &file_size); /* no length in a file alone makes us allocate */
-    if (e != E_OK || (int64_t)batch_total_size(&h) > file_size - c->pos)
+    if (e != E_OK || (int64_t)(bytes->size + missing) > file_size - c->pos)
         return e;
-    return read_more(c, batch_total_size(&h) - bytes->size, bytes);
+    return read_more(c, missing, bytes);
 }
 
 /* What one window had. */
@@ -160,6 +177,7 @@ enum err log_tail_try_read(struct log_tail *t, int64_t offset, size_t size_max, 
                            struct log_tail_frames *frames_out)
 {
     struct log_tail_cursor *c = &t->cursor;
+    const struct os_file *named = NULL;
     struct harvest found = {0};
     int64_t limit;
     size_t i;
@@ -171,6 +189,7 @@ enum err log_tail_try_read(struct log_tail *t, int64_t offset, size_t size_max, 
         (c->file == NULL || c->wanted != offset || !log_tail_has_file(t, c->file, c->segment, &i)))
         e = log_tail_locate(t, offset);
     while (e == E_OK && offset < limit) {
+        named = c->file;
         i = log_view_find(&t->view, c->segment);
         e = read_window(t, size_max, bytes);
         if (e == E_OK)
@@ -182,7 +201,7 @@ enum err log_tail_try_read(struct log_tail *t, int64_t offset, size_t size_max, 
     }
     /* After the read: frames that follow a cut may fit the old ones by chance. */
     if (e == E_OK || e == E_NOT_FOUND || e == E_OUT_OF_RANGE || e == E_CORRUPT) {
-        enum err cut = check_given(t);
+        enum err cut = check_given(t, named);
 
         e = cut != E_OK || e == E_NOT_FOUND ? cut : e;
     }

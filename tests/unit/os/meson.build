@@ -1,4 +1,4 @@
-test_sources = files('test_dir.c', 'test_file.c', 'test_memory.c', 'test_os.c', 'test_sync.c', 'test_sync_all.c',
+test_sources = files('test_readers.c', 'test_dir.c', 'test_file.c', 'test_memory.c', 'test_os.c', 'test_sync.c', 'test_sync_all.c',
   'test_thread.c')
 
 # test_sync_all.c says which file system it is and hides files; the names are those of glibc.
