@@ -56,6 +56,14 @@ def records_too_old(rig):
         rig.verify("old")
     rig.cluster.wait_for("retention", lambda: rig.verify("old") > LINES, TIMEOUT_S)
 
+def seconds_are_told(rig):
+    """As in Kafka they are taken for 1970, and go at once. But the trace says why."""
+    rig.create("seconds")
+    rig.produce("seconds", b'{"value": "v", "timestamp": 1700000000}\n', "--json")
+    rig.cluster.wait_for("the trace", lambda: all("timestamp_implausible" in node.output(1 << 20)
+                                                  for node in rig.cluster.nodes.values()))
+
+
 def records_compacted(rig):
     rig.create("state", "--config", "cleanup.policy=compact", "--config", "min.cleanable.dirty.ratio=0.01")
     lines = b"".join(b"%d\t%d of many words that take their place\n" % (i % 50, i) for i in range(LINES))
@@ -121,6 +129,7 @@ def main():
         rig = Rig(cluster, args)
         points.run("after DeleteRecords", records_deleted, rig)
         points.run("after retention", records_too_old, rig)
+        points.run("timestamps in seconds", seconds_are_told, rig)
         points.run("after compaction", records_compacted, rig)
         points.run("while batches are compressed again", records_compressed_again, rig)
         points.run("another record is found", others_differ, rig)

@@ -1,4 +1,4 @@
-test_sources = files('test_aborted.c', 'test_age.c', 'test_compact.c', 'test_create.c', 'test_epochs.c', 'test_fail.c',
+test_sources = files('test_aborted.c', 'test_age.c', 'test_committed.c', 'test_compact.c', 'test_create.c', 'test_epochs.c', 'test_fail.c',
                      'test_files.c', 'test_full.c', 'test_guard.c', 'test_keys.c', 'test_log.c',
                      'test_memory.c', 'test_message.c', 'test_message_damage.c',
                      'test_message_scrub.c', 'test_model.c', 'test_others.c', 'test_recover.c',
