@@ -541,9 +541,9 @@ static enum config_protocol protocol_find(struct slice name)
     static const char *const NAMES[] = {"PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"};
     enum config_protocol protocol = CONFIG_PLAINTEXT;
 
-    if (slice_equal_text(name, "HTTPS") || slice_equal_text(name, "https"))
+    if (config_is_word(name, "HTTPS"))
         return CONFIG_SSL;
-    while (protocol < CONFIG_PROTOCOL_COUNT && !slice_equal_text(name, NAMES[protocol]))
+    while (protocol < CONFIG_PROTOCOL_COUNT && !config_is_word(name, NAMES[protocol]))
         protocol++;
     return protocol;
 }
@@ -557,7 +557,8 @@ enum config_protocol config_listener_protocol(const struct config *config, const
     size_t pos = 0;
 
     while (config_list_next(map, &pos, &item)) {
-        if (item.size > size && item.at[size] == ':' && memcmp(item.at, name, size) == 0)
+        if (item.size > size && item.at[size] == ':' &&
+            config_is_word(slice_of(item.at, size), name))
             return protocol_find(config_trim(slice_of(item.at + size + 1, item.size - size - 1)));
     }
     return protocol == CONFIG_PROTOCOL_COUNT ? CONFIG_PLAINTEXT : protocol;

@@ -219,7 +219,8 @@ static bool is_mapped(const struct config *c, const char *name)
 
     for (size_t pos = 0;
          config_list_next(config_text(c, CONFIG_LISTENER_PROTOCOLS), &pos, &item);) {
-        if (item.size > size && item.at[size] == ':' && memcmp(item.at, name, size) == 0)
+        if (item.size > size && item.at[size] == ':' &&
+            config_is_word(slice_of(item.at, size), name))
             return true;
     }
     return false;
@@ -240,7 +241,7 @@ static enum err protocols_check(const struct config *c, struct report *report)
         const char *name = at[i].name;
 
         if (config_listener_protocol(c, name) != CONFIG_PLAINTEXT ||
-            strcmp(name, "PLAINTEXT") == 0 || is_mapped(c, name) ||
+            config_is_word(slice_of_text(name), "PLAINTEXT") || is_mapped(c, name) ||
             (are_plain && config_list_has(for_nodes, slice_of_text(name))))
             continue;
         report_set(report,

@@ -41,7 +41,8 @@ NODISCARD enum err config_listeners_parse(const char *text, struct config_listen
 
 /*
  * What a listener speaks: as listener.security.protocol.map has it, else as it is called, where
- * HTTPS is SSL, too; any other name is PLAINTEXT. Kafka's numbers.
+ * HTTPS is SSL, too; any other name is PLAINTEXT. As in Kafka, case does not count. Kafka's
+ * numbers.
  */
 enum config_protocol {
     CONFIG_PLAINTEXT,

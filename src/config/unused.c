@@ -282,13 +282,7 @@ const struct config_unused *config_unused_find(struct slice name, enum config_sc
 /* In whatever case: "False" is false. */
 static bool is_off(const struct config_unused *unused, struct slice value)
 {
-    if (value.size == 0 || unused->off == NULL || strlen(unused->off) != value.size)
-        return value.size == 0;
-    for (size_t i = 0; i < value.size; i++) {
-        if ((value.at[i] | 0x20) != (unused->off[i] | 0x20))
-            return false;
-    }
-    return true;
+    return value.size == 0 || (unused->off != NULL && config_is_word(value, unused->off));
 }
 
 bool config_unused_promises(const struct config_unused *unused, struct slice value)

@@ -31,6 +31,22 @@ struct slice config_trim(struct slice text)
     return text;
 }
 
+static uint8_t lower(uint8_t c)
+{
+    return c >= 'A' && c <= 'Z' ? (uint8_t)(c - 'A' + 'a') : c;
+}
+
+bool config_is_word(struct slice text, const char *word)
+{
+    if (text.size != strlen(word))
+        return false;
+    for (size_t i = 0; i < text.size; i++) {
+        if (lower(text.at[i]) != lower((uint8_t)word[i]))
+            return false;
+    }
+    return true;
+}
+
 /* Say what the value is not. */
 static enum err refuse(struct report *report, const struct config_entry *entry, struct slice text,
                        const char *complaint)

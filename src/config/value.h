@@ -30,3 +30,6 @@ void config_show(struct slice text, char text_out[CONFIG_SHOW_SIZE]);
 
 /* Without blanks at either end. */
 struct slice config_trim(struct slice text);
+
+/* Is `text` that word, in whatever case of ASCII? */
+bool config_is_word(struct slice text, const char *word);

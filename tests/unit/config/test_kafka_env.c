@@ -102,7 +102,6 @@ static void protection_is_never_dropped(void **state)
     is_refused("KAFKA_AUTHORIZER_CLASS_NAME=org.example.Opa", "authorizer.class.name");
     is_refused("KAFKA_PRINCIPAL_BUILDER_CLASS=org.example.Names", "no Java classes");
     is_refused("KAFKA_LISTENERS=OUT://:1", "what OUT speaks");
-    is_refused("KAFKA_LISTENERS=OUT://:1 KAFKA_LISTENER_SECURITY_PROTOCOL_MAP=out:SSL", "OUT");
     is_refused("KAFKA_LISTENERS=SSL://:1,CONTROLLER://:2", "what CONTROLLER speaks");
     gives("KAFKA_LISTENERS=PLAINTEXT://:1,CONTROLLER://:2", CONFIG_GRPC_LISTENERS, "");
 }

@@ -90,6 +90,22 @@ static void every_address_is_told_as_the_voter(void **state)
     own_host_is("1", "one:9093,1@", "localhost");
 }
 
-TESTS(test_listener, cmocka_unit_test(addresses_are_read), cmocka_unit_test(nonsense_is_refused),
+static void case_does_not_turn_a_protocol_off(void **state)
+{
+    struct config *config = config_new();
+
+    assert_int_equal(
+        config_set_argument(
+            config, slice_of_text("listener.security.protocol.map=out:SSL,IN:sasl_ssl"), NULL),
+        E_OK);
+    assert_int_equal(config_listener_protocol(config, "OUT"), CONFIG_SSL);
+    assert_int_equal(config_listener_protocol(config, "in"), CONFIG_SASL_SSL);
+    assert_int_equal(config_listener_protocol(config, "sasl_plaintext"), CONFIG_SASL_PLAINTEXT);
+    assert_int_equal(config_listener_protocol(config, "OUTER"), CONFIG_PLAINTEXT);
+    config_free(config);
+}
+
+TESTS(test_listener, cmocka_unit_test(case_does_not_turn_a_protocol_off),
+      cmocka_unit_test(addresses_are_read), cmocka_unit_test(nonsense_is_refused),
       cmocka_unit_test(lists_are_bounded_and_without_doubles),
       cmocka_unit_test(every_address_is_told_as_the_voter));
