@@ -18,6 +18,7 @@ enum {
     TRY_MS = 250,
     OFFSETS_MS_MAX = 15000,
     TEXT_MAX = 512,
+    SCRAM_MENDED_VERSION = 0x02060100, /* older ones repeat their part of the nonce */
 };
 
 struct cli_client {
@@ -221,7 +222,14 @@ static enum err unreachable(const struct cli_client *client, struct report *repo
     if ((!is_refused || client->is_rejected) && client->reason_code != RD_KAFKA_RESP_ERR__RESOLVE &&
         cli_link_try(client->cli, report) != E_OK)
         return E_TIMEOUT;
-    if (client->reason_code == RD_KAFKA_RESP_ERR__RESOLVE)
+    if (client->reason_code == RD_KAFKA_RESP_ERR__AUTHENTICATION &&
+        rd_kafka_version() < SCRAM_MENDED_VERSION)
+        report_set(
+            report,
+            "%s accepts the password, but not the SCRAM of librdkafka %s, which this command "
+            "uses: Apache Kafka 4 needs librdkafka 2.6.1, or -X sasl.mechanism=PLAIN",
+            broker, rd_kafka_version_str());
+    else if (client->reason_code == RD_KAFKA_RESP_ERR__RESOLVE)
         report_set(report, "cannot reach %s: the host name does not resolve; check --broker",
                    broker);
     else if (client->reason[0] == 0 || is_refused)

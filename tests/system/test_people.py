@@ -213,7 +213,8 @@ def refusals(cluster, args):
 
 def every_command(cluster):
     cluster.dlog.run("topic", "create", "all")
-    for words in ("cluster status", "cluster brokers", "cluster quorum", "cluster verify", "cluster elect", "cluster spread --dry-run",
+    cluster.wait_for("cluster status, which gives a broker one second", lambda: cluster.dlog.succeeds("cluster", "status"))
+    for words in ("cluster brokers", "cluster quorum", "cluster verify", "cluster elect", "cluster spread --dry-run",
                   "feature list", "group list", "txn list", "config describe broker 1", "topic describe all", "probe --count 1"):
         cluster.dlog.run(*words.split())
 
