@@ -1,12 +1,13 @@
 #!/usr/bin/python3
 """A cluster through faults that need root: networks that are cut, disks that are full or fail; and all others.
 
-    test_faults.py PROGRAM --dlog DLOG [--all] [--java] [--rounds N] [--only TEXT]
+    test_faults.py PROGRAM --dlog DLOG [--all] [--java] [--secure] [--rounds N] [--only TEXT]
 
 While producers write, nodes are killed, frozen, cut off, wiped, and their disks filled. After each round every
 record that was acknowledged is there once and in order, and all replicas are the same up to the high watermark.
 The nodes are in networks of their own, whose lines can be cut; without root they are on loopback, and what needs
 more says that it was skipped. --all is the campaign: every fault; --java has the Java client write as well.
+With --secure the cluster is one of `dlog secure`: nodes have certificates, and the writers a login and only their rights.
 """
 import contextlib, json, os, re, shutil, signal, subprocess, sys, threading, time, uuid
 
@@ -15,7 +16,7 @@ from confluent_kafka.admin import AdminClient, NewTopic
 
 from common import Cluster, Node, Skip, Tap, arguments, port_free, require, wire
 from compat import run
-from lib import disk, load, wires
+from lib import disk, load, secure, wires
 
 TOPIC, JAVA_TOPIC, PARTITIONS = "orders", "payments", 3
 TIMEOUT_S = 60
@@ -30,12 +31,17 @@ class Rig:
         self.nodes = cluster.nodes
         self.counts = {}        # of each topic: the records of its partitions
         self.writer = None
+        self.admin_login = cluster.admin if args.secure else None
+        self.writer_login = None
         self.passing = []       # nodes that came or went meanwhile
 
     # ---- what the cluster says of itself ----
 
+    def client_settings(self):
+        return {**load.cluster_at(self.cluster.bootstrap, self.admin_login), "log_level": 0}
+
     def admin(self):
-        return AdminClient({"bootstrap.servers": self.cluster.bootstrap, "log_level": 0})
+        return AdminClient(self.client_settings())
 
     def partitions(self, topic=TOPIC):
         return self.admin().list_topics(topic, timeout=TIMEOUT_S).topics[topic].partitions
@@ -58,8 +64,9 @@ class Rig:
         require(done.returncode == 0, f"dlog cluster {' '.join(command)}: {done.returncode}\n{done.stdout}{done.stderr}")
 
     def dlog(self, *command):
+        environment = {**self.cluster.dlog.environment, "DLOG_PROFILE": "secure"} if self.args.secure else None
         return subprocess.run([self.args.dlog, "-b", self.cluster.bootstrap, *command], capture_output=True, text=True,
-                              timeout=TIMEOUT_S, check=False)
+                              timeout=TIMEOUT_S, check=False, env=environment)
 
     def controller(self):
         """The active one, as the node says that knows the latest epoch."""
@@ -69,8 +76,11 @@ class Rig:
 
     def another_leader(self):
         """A node that leads a partition, and is not the active controller."""
-        controller = self.controller()
-        return next(p.leader for p in self.partitions().values() if p.leader != controller)
+        def leaders():
+            return sorted({p.leader for p in self.partitions().values()} - {self.controller(), -1})
+        if not leaders():       # the first that came back after a crash of all leads everything
+            self.cluster.wait_for("leaders are spread again", lambda: self.dlog("cluster", "elect") and leaders())
+        return leaders()[0]
 
     def led_by(self, node):
         """A partition of a new topic, which that node leads: (topic, partition)."""
@@ -111,11 +121,13 @@ class Rig:
             admin.create_topics([NewTopic(topic, PARTITIONS, 3, config={"min.insync.replicas": "2"})])[topic].result(TIMEOUT_S)
             self.counts[topic] = [0] * PARTITIONS
         self.cluster.wait_for("every replica is in sync", self.all_in_sync)
+        if self.args.secure:
+            self.writer_login = self.cluster.user("shop", "--producer", "--topic", TOPIC, "--topic", JAVA_TOPIC)
 
     def check(self):
         self.cluster.wait_for("every replica is in sync", self.all_in_sync, TIMEOUT_S)
         for topic, counts in self.counts.items():
-            load.check_all(self.cluster.bootstrap, topic, counts)
+            load.check_all(self.cluster.bootstrap, topic, counts, login=self.admin_login)
             done = self.dlog("cluster", "verify", "--topic", topic)
             require(done.returncode == 0, f"dlog cluster verify: exit code {done.returncode}\n{done.stdout}{done.stderr}")
 
@@ -123,7 +135,7 @@ class Rig:
         """HARM happens while records are written, and must be healed when it returns."""
         java = None
         if self.args.java:
-            java = load.JavaWriter(self.args.java, self.cluster.bootstrap, JAVA_TOPIC, self.counts[JAVA_TOPIC])
+            java = load.JavaWriter(self.args.java, self.cluster.bootstrap, JAVA_TOPIC, self.counts[JAVA_TOPIC], self.writer_login)
         try:
             self.writer.write_for(1)
             self.writer.measure()
@@ -195,14 +207,13 @@ def others(rig, node):
 
 def takes_record(node, topic, partition):
     """With acks=1, so that nobody else is waited for."""
-    with wire.Connection(node.port, node.host) as connection:
+    with node.connect() as connection:
         return connection.produce(topic, wire.batch([b"x"]), partition, acks=1)[0] == 0
 
 def cut_off_node(rig, node):
     """From the other nodes, not from clients, which go on asking it."""
     topic, partition = rig.led_by(node)
-    reader = Consumer({"bootstrap.servers": rig.cluster.bootstrap, "group.id": topic, "auto.offset.reset": "earliest",
-                       "log_level": 0})
+    reader = Consumer({**rig.client_settings(), "group.id": topic, "auto.offset.reset": "earliest"})
     reader.subscribe([topic])
     def reads():
         message = reader.poll(0.1)
@@ -291,8 +302,20 @@ def wipe_each(rig):
         replace_disk(rig, node)
         rig.cluster.wait_for("it votes again", lambda: votes() > before)
 
+def secure_joiner(rig, number):
+    """`dlog secure` gives no number twice, so first it has to forget the node that had this one."""
+    shutil.rmtree(os.path.join(rig.cluster.made, f"node-{number}"), ignore_errors=True)
+    with open(os.path.join(rig.cluster.made, "cluster"), "r+", encoding="utf-8") as file:
+        lines = [line for line in file if not line.startswith(f"{number}.")]
+        file.seek(0)
+        file.writelines(lines)
+        file.truncate()
+    return rig.cluster.make([number])[number]
+
 def joiner(rig, number):
     """A node that is told its number, and where another one's controller is."""
+    if rig.args.secure:
+        return secure_joiner(rig, number)
     port, host = port_free(2), rig.net.host(number) if rig.net else "127.0.0.1"
     known = rig.nodes[1].settings["controller.quorum.voters"].split(",")[0].split("@")[1]
     return Node(rig.args.program, port=port, host=host, before=rig.net.command(number) if rig.net else (), settings={
@@ -347,13 +370,14 @@ def options(parser):
     parser.add_argument("--dlog", required=True)
     parser.add_argument("--all", action="store_true", help="every fault")
     parser.add_argument("--java", action="store_true", help="the Java client writes as well")
+    parser.add_argument("--secure", action="store_true", help="with TLS, logins and access rights")
     parser.add_argument("--rounds", type=int, default=1, help="how often each")
     parser.add_argument("--only", default="", help="faults with this text in their name")
 
 def run_rounds(args, tap, rig):
     with rig.cluster as cluster:
         tap.run("topics with three replicas", rig.create)
-        rig.writer = load.Writer(cluster.bootstrap, TOPIC, PARTITIONS)
+        rig.writer = load.Writer(cluster.bootstrap, TOPIC, PARTITIONS, login=rig.writer_login)
         for _ in range(args.rounds):
             for name, harm, is_sample in ROUNDS:
                 if args.only in name and (is_sample or args.all or args.only):
@@ -365,7 +389,7 @@ def main():
     if args.java:       # while there is a network to fetch it from
         args.java = [*run.java_setup()[:-1], "Writer"]
     net = wires.Wires(4) if wires.enter() else None
-    cluster = Cluster(args.program, wires=net)
+    cluster = secure.SecureCluster(args.program, args.dlog, wires=net) if args.secure else Cluster(args.program, wires=net)
     with disk.ThinDisk(DISK_MIB) as thin:
         if thin.is_mounted:
             cluster.nodes[DISK_NODE].settings["log.dirs"] = os.path.join(thin.path, "data")
