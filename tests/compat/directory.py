@@ -3,8 +3,8 @@
 
     tests/compat/directory.py build/dlogd
 
-Whoever opens it has every topic with its id and settings, every record, the offsets of groups and what
-quotas there are; it writes, and the other one goes on with that. run.py runs the same as "directory".
+Whoever opens it has every topic with its id and settings, every record, the offsets of groups, the
+quotas, the users with their passwords and the access rights; it writes, and the other one goes on with that. run.py runs the same as "directory".
 """
 import os, sys, time
 
@@ -12,11 +12,13 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.dirname(HERE))
 from compat import cache, files, oracle         # noqa: E402
 from lib import message, node, tap, wire        # noqa: E402
+from lib.cli import Cli                         # noqa: E402
 from lib.folder import temporary                # noqa: E402
 
 COUNT = 300
 WAIT_S = 60
 TOPICS = {"orders": {"retention.ms": "123456789"}, "state": {"cleanup.policy": "compact"}, "paid": {}}
+RIGHTS = {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users": "User:ANONYMOUS"}
 
 def ask(broker, name, version, **values):
     with wire.Connection(broker.port) as connection:
@@ -79,13 +81,38 @@ class Directory:
     """The same directory under one program and the other."""
     def __init__(self, dlogd, path):
         self.dlogd, self.data = dlogd, path
+        self.users = []         # each may read the settings of "orders", and of no other topic
 
     def ours(self):
-        return node.Node(self.dlogd, {"log.dirs": self.data})
+        port = node.port_free(2)
+        return node.Node(self.dlogd, {"log.dirs": self.data, **RIGHTS,
+                                      "listeners": f"PLAINTEXT://127.0.0.1:{port},SASL_PLAINTEXT://127.0.0.1:{port + 1}"}, port=port)
 
     def theirs(self):
+        port = node.port_free(3)
         # Of several, so that it matters which one a group has.
-        return oracle.Oracle(settings={"log.dirs": self.data, "offsets.topic.num.partitions": 4})
+        return oracle.Oracle(port, {"log.dirs": self.data, "offsets.topic.num.partitions": 4, **RIGHTS, **oracle.with_logins(port)})
+
+    def dlog(self, bootstrap):
+        return Cli(os.path.join(os.path.dirname(self.dlogd), "dlog"), bootstrap)
+
+    def add_user(self, broker):
+        dlog, name = self.dlog(broker.bootstrap), f"user-{len(self.users)}"
+        dlog.run("acl", "add", name, "--operation", "describe-configs", "--topic", "or", "--topic", "paid", "--prefix", "--host", "127.0.0.1")
+        dlog.run("acl", "add", name, "--deny", "--operation", "all", "--topic", "paid")
+        dlog.run("user", "add", name, data=f"password of {name}".encode())
+        self.users.append(name)
+
+    def check_users(self, broker):
+        """All log in with both mechanisms, and their rights hold."""
+        dlog = self.dlog(f"127.0.0.1:{broker.port + 1}")
+        for name, mechanism in ((name, f"SCRAM-SHA-{bits}") for name in self.users for bits in (256, 512)):
+            login = ["-X", "security.protocol=sasl_plaintext", "-X", f"sasl.mechanism={mechanism}", "-X", f"sasl.username={name}",
+                     "-X", f"sasl.password=password of {name}"]
+            until = time.monotonic() + WAIT_S
+            while not dlog.succeeds("feature", "list", *login):        # Kafka applies a change after it has answered
+                assert time.monotonic() < until, f"{name} cannot log in with {mechanism}"
+            assert [topic for topic in TOPICS if dlog.succeeds("config", "describe", "topic", topic, *login)] == ["orders"], name
 
     def must_be_refused(self):
         """To dlogd, while another has it, whose lock may be of another kind."""
@@ -102,6 +129,8 @@ class Directory:
     def fill(self, program):
         with program as broker:
             fill(broker)
+            self.add_user(broker)
+            self.check_users(broker)
             self.expected = content(broker)
             assert self.expected["settings"] == TOPICS and self.expected["offsets"] == [("orders", 0, 123)]
             assert len(self.expected["records"]["paid"]) == COUNT and self.expected["quotas"], self.expected["quotas"]
@@ -112,6 +141,8 @@ class Directory:
     def open(self, program):
         with program as broker:
             compare(self.expected, content(broker))
+            self.add_user(broker)
+            self.check_users(broker)
             grow(broker)
             after = content(broker)
             assert len(after["records"]["paid"]) == len(self.expected["records"]["paid"]) + COUNT

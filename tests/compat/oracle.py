@@ -44,6 +44,19 @@ def java(directory, name, *args, heap="512m"):
     return ["java", f"-Xmx{heap}", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", f"-Dlog4j2.configurationFile={path}",
             "-cp", os.path.join(jars(), "*"), name, *args]
 
+def with_logins(port, plain_users=None):
+    """Settings for PLAINTEXT on PORT and SASL_PLAINTEXT on the next one; the controller gets the one after that.
+    Kafka knows the users of PLAIN from a setting only: {name: password}."""
+    modules = {"plain": "plain.PlainLoginModule required" + "".join(f' user_{name}="{word}"' for name, word in (plain_users or {}).items()),
+               "scram-sha-256": "scram.ScramLoginModule required", "scram-sha-512": "scram.ScramLoginModule required"}
+    listeners = f"PLAINTEXT://localhost:{port},SASL_PLAINTEXT://localhost:{port + 1}"
+    return {"listeners": f"{listeners},CONTROLLER://127.0.0.1:{port + 2}", "advertised.listeners": listeners,
+            "controller.quorum.voters": f"1@127.0.0.1:{port + 2}",
+            "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,SASL_PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT",
+            "sasl.enabled.mechanisms": ",".join(modules).upper(),
+            **{f"listener.name.sasl_plaintext.{name}.sasl.jaas.config": f"org.apache.kafka.common.security.{module};"
+               for name, module in modules.items()}}
+
 class Oracle(node.Started):
     def __init__(self, port=None, settings=None):
         self.port = port or node.port_free(2)
@@ -89,7 +102,8 @@ class Oracle(node.Started):
         path = self.configure()
         with open(os.path.join(self.directory, "output"), "ab") as output:
             if not os.path.exists(os.path.join(self.data, "meta.properties")):
-                subprocess.run(self.java("kafka.tools.StorageTool", "format", "-t", CLUSTER_ID, "-c", path),
+                users = [f"--add-scram={user}" for user in self.settings.get("sasl.first.users", "").split(";") if user]
+                subprocess.run(self.java("kafka.tools.StorageTool", "format", "-t", CLUSTER_ID, "-c", path, *users),
                                check=True, stdout=output, stderr=output, timeout=60)
             self.process = subprocess.Popen(self.java("kafka.Kafka", path), stdout=output, stderr=output,
                                             cwd=self.directory, stdin=subprocess.DEVNULL)

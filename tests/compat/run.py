@@ -5,7 +5,7 @@
                         [--full] [--json FILE] [--set name=value]...
 
 Without names: all clients and the parts that are no clients: files, directory, tools, exactly_once,
-connect, image, manifests, migrate, platforms and suites, each a file beside this one; "debian" and "registry" name the two kinds. With --dlogd each client
+connect, image, logins, manifests, migrate, platforms and suites, each a file beside this one; "debian" and "registry" name the two kinds. With --dlogd each client
 gets a node of its own in a fresh folder; --oracle is an Apache Kafka broker instead, against
 which every point has to pass too. For each compression type that a client knows it writes
 records (keys, headers, timestamps, null and empty values), reads them back by assignment, and
@@ -31,7 +31,7 @@ from typing import Callable
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.dirname(HERE))
-from compat import cache, connect, directory, exactly_once, files, groups, image, manifests, migrate, oracle, platforms, records, suites, tools # noqa: E402
+from compat import cache, connect, directory, exactly_once, files, groups, image, logins, manifests, migrate, oracle, platforms, records, suites, tools # noqa: E402
 from lib import message, node, tap, wire                 # noqa: E402
 from lib.folder import temporary      # noqa: E402
 
@@ -58,6 +58,7 @@ class Client:
     lives: tuple = ()                       # groups of its members (groups.py): name, protocol, settings
     idempotent: bool = True                 # has a switch for it; those without have it always on, or never
     admin: bool = False
+    logs_in: bool = True                    # in "produce" and "consume", as the environment says (lib/secure.py)
     transactions: tuple = ()                # with these levels of transaction.version
     door: str = "kafka"                     # or grpc: then BOOTSTRAP is that address
     example: str = ""                       # of examples/, run with the client's packages
@@ -84,7 +85,7 @@ def confluent_newest():
 
 def java_setup():
     source = script("java")
-    files = [os.path.join(source, name) for name in ("pom.xml", "Client.java", "Members.java", "Writer.java")]
+    files = [os.path.join(source, name) for name in ("pom.xml", "Client.java", "Login.java", "Members.java", "Writer.java")]
     jars = cache.maven("java", cache.read(files[0]))
     def build(folder):
         subprocess.run([cache.need("javac", "default-jdk-headless"), "-Xlint:all,-deprecation,-removal", "-Werror", "-cp", os.path.join(jars, "*"), "-d",
@@ -166,13 +167,13 @@ CLIENTS = [
            lives=(("roundrobin", "classic"),), limits={"null_header": False, "duplicate_header": False}),
     Client("platformatic", "registry", node_setup("platformatic", (20, 19, 4)),
            codecs=("none", "gzip", "snappy", "lz4"), consumes=False, lives=(("roundrobin", "classic"), ("uniform", "consumer")),
-           limits={"null_header": False, "duplicate_header": False}),
+           logs_in=False, limits={"null_header": False, "duplicate_header": False}),
     Client("grpc-js", "registry", grpc_js_setup, door="grpc", idempotent=False, example="grpc_hello.mjs"),
     Client("grpc-go", "registry", grpc_go_setup, door="grpc", idempotent=False),
     Client("grpc-java", "registry", grpc_java_setup, door="grpc", idempotent=False),
 ]
 PARTS = {"files": files, "directory": directory, "tools": tools, "exactly_once": exactly_once, "connect": connect,
-         "image": image, "manifests": manifests, "migrate": migrate, "platforms": platforms, "suites": suites}
+         "image": image, "logins": logins, "manifests": manifests, "migrate": migrate, "platforms": platforms, "suites": suites}
 READER = CLIENTS[1]     # reads what clients wrote that cannot read by assignment
 
 def command_run(command, name, *args, env=None):
@@ -421,6 +422,7 @@ def main():
     options = parser.parse_args()
     os.makedirs(cache.FOLDER, exist_ok=True)
     clients, readers = clients_of(options.clients), readers_of(options)
+    options.logins = [client for client in CLIENTS if client.logs_in and client.door == "kafka"]
     points = tap.Tap()
     if options.oracle:      # one for all: it needs ten seconds to start
         with broker_of(options) as running:

@@ -12,6 +12,7 @@ from . import cache, oracle
 HERE = os.path.dirname(os.path.abspath(__file__))
 COMMAND_TIMEOUT_S = 120
 TOOLS = {
+    "kafka-acls": "org.apache.kafka.tools.AclCommand",
     "kafka-broker-api-versions": "org.apache.kafka.tools.BrokerApiVersionsCommand",
     "kafka-client-metrics": "org.apache.kafka.tools.ClientMetricsCommand",
     "kafka-cluster": "org.apache.kafka.tools.ClusterTool",

@@ -17,7 +17,7 @@ from compat import cache, oracle           # noqa: E402
 from lib import node, tap, wires           # noqa: E402
 
 PORT = 9092
-LISTENER = f"PLAINTEXT://localhost:{PORT}"
+LISTENERS = f"PLAINTEXT://localhost:{PORT},SASL_PLAINTEXT://localhost:{PORT + 1}"
 LINES_SHOWN = 12                # of each test that failed
 PASSED, FAILED, SKIPPED = "passed", "failed", "skipped"
 Results = dict[str, tuple[str, str]]        # test: how it went, what it said
@@ -66,26 +66,31 @@ def cargo_results(output: str) -> Results:
     return {name: (how[end], said.get(name, ""))
             for name, end in re.findall(r"^test (\S+).* \.\.\. (ok|FAILED|ignored)", output, re.M)}
 
-GO_PACKAGES = [".", "./topics"]         # the others are about its codecs, or want a login
+GO_PACKAGES = [".", "./sasl", "./topics"]       # the others are about its codecs
+# As the broker in its docker-compose.yml has them.
+GO_PLAIN = {"adminplain": "admin-secret"}
+GO_SETTINGS = {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+               "allow.everyone.if.no.acl.found": "true",
+               "sasl.first.users": "SCRAM-SHA-256=[name=adminscram256,password=admin-secret-256];"
+                                   "SCRAM-SHA-512=[name=adminscram512,password=admin-secret-512];"
+                                   "SCRAM-SHA-256=[name=adminplain,password=admin-secret]"}
 # They forget to connect, which ends the whole program.
 GO_SKIP = "TestReaderConsumerGroup/(verify_offset_committed|consumer_group_commits_on_close)"
 
 SUITES = [
     Suite("kafka-go", kafka_go, ["go", "test", "-json", "-count=1", "-timeout=500s", "-skip", GO_SKIP, *GO_PACKAGES], go_results,
-          least=450, limit_s=600),
+          least=500, limit_s=600, settings=GO_SETTINGS),
     Suite("rskafka", rskafka, ["cargo", "test", "--locked", "--offline", "--tests", "--no-fail-fast"], cargo_results,
           least=150, limit_s=600, settings={"auto.create.topics.enable": "false"}),
 ]
 
 # (suite, test, why): patterns of fnmatch. The first part fails on Apache Kafka, too.
 KNOWN = [
-    ("kafka-go", "*SASL*", "wants a listener with a login"),
-    ("kafka-go", "TestClient*ACLs", "wants an authorizer"),
     ("kafka-go", "TestConn/test_delete_topics*", "asks for a topic that it deleted, which makes it again"),
     ("kafka-go", "TestReaderConsumerGroup/consumer_group_rebalance", "two readers have to get 12 each of three times 8 records: by chance"),
     ("kafka-go", "TestReaderReadCompactedMessage", "wants segments of 200 bytes"),
 
-    ("kafka-go", "Test*UserScramCredentials", "nobody can log in here, so a password is refused"),
+    ("kafka-go", "Test*UserScramCredentials", "sets a salted password of 18 bytes, which no password has: dlogd refuses it"),
 ]
 
 def reason(suite: str, test: str) -> str | None:
@@ -93,8 +98,8 @@ def reason(suite: str, test: str) -> str | None:
 
 def broker_of(program: str | None, settings: dict[str, Any]) -> node.Started:
     if program is None:
-        return oracle.Oracle(PORT, {"advertised.listeners": LISTENER, **settings})
-    return node.Node(program, port=PORT, settings={"listeners": LISTENER, **settings})
+        return oracle.Oracle(PORT, {**oracle.with_logins(PORT, GO_PLAIN), **settings})
+    return node.Node(program, port=PORT, settings={"listeners": LISTENERS, **settings})
 
 def alone(suite: str, program: str | None, folder: str, env: dict[str, str]) -> str:
     """What the suite writes, in a process with a network of its own."""

@@ -14,14 +14,14 @@ sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 import confluent_kafka as ck                                        # noqa: E402
 from confluent_kafka.admin import AdminClient, ConfigResource, NewPartitions, NewTopic  # noqa: E402
 import records                                                      # noqa: E402
-from clients import members                                         # noqa: E402
+from clients import login, members                                  # noqa: E402
 
 WAIT_S = 60
 
 def produce(bootstrap, topic, codec, path, mode=""):
     done, errors = [], []
     producer = ck.Producer({"bootstrap.servers": bootstrap, "compression.type": codec, "linger.ms": 20,
-                            "enable.idempotence": mode == "idempotent", "message.max.bytes": 1000000})
+                            "enable.idempotence": mode == "idempotent", "message.max.bytes": 1000000, **login.LIBRDKAFKA})
     def delivered(error, message):
         (errors if error else done).append(error or message.offset())
     sent = records.file_read(path)
@@ -39,7 +39,8 @@ def produce(bootstrap, topic, codec, path, mode=""):
 
 def consumer_of(bootstrap, topic, group, protocol):
     modern = {"group.protocol": protocol} if protocol else {}       # Debian's does not know the setting
-    consumer = ck.Consumer({**modern, "bootstrap.servers": bootstrap, "group.id": group or "assigned-only", "check.crcs": True,
+    consumer = ck.Consumer({**modern, **login.LIBRDKAFKA, "bootstrap.servers": bootstrap,
+                            "group.id": group or "assigned-only", "check.crcs": True,
                             "enable.auto.commit": False, "auto.offset.reset": "earliest" if group else "error"})
     if group:
         consumer.subscribe([topic])
@@ -72,7 +73,7 @@ def consume(bootstrap, topic, count, group=None, protocol=None):
 def transact(bootstrap, topic, path, group):
     sent = records.file_read(path)
     producer = ck.Producer({"bootstrap.servers": bootstrap, "transactional.id": topic, "linger.ms": 5,
-                            "message.max.bytes": 1000000})
+                            "message.max.bytes": 1000000, **login.LIBRDKAFKA})
     consumer = ck.Consumer({"bootstrap.servers": bootstrap, "group.id": group})
     producer.init_transactions(WAIT_S)
     for begin in range(0, len(sent), 50):

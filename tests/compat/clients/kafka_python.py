@@ -5,13 +5,13 @@ import os, sys
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 import kafka        # noqa: E402
 import records      # noqa: E402
-from clients import members     # noqa: E402
+from clients import login, members      # noqa: E402
 
 WAIT_S = 60
 
 def produce(bootstrap, topic, codec, path, mode=""):
     producer = kafka.KafkaProducer(bootstrap_servers=bootstrap, compression_type=None if codec == "none" else codec,
-                                   acks="all", linger_ms=20, max_request_size=1000000, retries=5)
+                                   acks="all", linger_ms=20, max_request_size=1000000, retries=5, **login.KAFKA_PYTHON)
     futures = [producer.send(topic, record.value, record.key, list(record.headers), record.partition,
                              record.timestamp) for record in records.file_read(path)]
     producer.flush(WAIT_S)
@@ -22,7 +22,7 @@ def produce(bootstrap, topic, codec, path, mode=""):
 def consume(bootstrap, topic, count, group=None):
     consumer = kafka.KafkaConsumer(bootstrap_servers=bootstrap, enable_auto_commit=False, check_crcs=True,
                                    group_id=group, auto_offset_reset="earliest" if group else "none",
-                                   consumer_timeout_ms=WAIT_S * 1000)
+                                   consumer_timeout_ms=WAIT_S * 1000, **login.KAFKA_PYTHON)
     if group:
         consumer.subscribe([topic])
     else:

@@ -4,11 +4,13 @@ import os, subprocess, sys
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 import records      # noqa: E402
+from clients import login       # noqa: E402
 
 WAIT_S = 60
 
 def kcat(*args, stdin=b""):
-    done = subprocess.run(["kcat", *args], input=stdin, capture_output=True, timeout=WAIT_S)
+    options = [f"-X{name}={value}" for name, value in login.LIBRDKAFKA.items()]
+    done = subprocess.run(["kcat", *options, *args], input=stdin, capture_output=True, timeout=WAIT_S)
     sys.stderr.write(done.stderr.decode(errors="replace"))
     assert done.returncode == 0, f"kcat {' '.join(args)} ended with {done.returncode}"
     return done.stdout

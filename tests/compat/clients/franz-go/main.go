@@ -62,7 +62,7 @@ func recordOf(topic, line string) *kgo.Record {
 func produce(ctx context.Context, bootstrap, topic, codec, path string) {
 	codecs := map[string]kgo.CompressionCodec{"none": kgo.NoCompression(), "gzip": kgo.GzipCompression(),
 		"snappy": kgo.SnappyCompression(), "lz4": kgo.Lz4Compression(), "zstd": kgo.ZstdCompression()}
-	client, err := kgo.NewClient(kgo.SeedBrokers(bootstrap), kgo.ProducerBatchCompression(codecs[codec]),
+	client, err := newClient(kgo.SeedBrokers(bootstrap), kgo.ProducerBatchCompression(codecs[codec]),
 		kgo.ProducerLinger(20*time.Millisecond), kgo.RecordPartitioner(kgo.ManualPartitioner()))
 	check(err)
 	defer client.Close()
@@ -100,7 +100,7 @@ func commitInTransaction(ctx context.Context, client *kgo.Client, topic, group s
 }
 
 func transact(ctx context.Context, bootstrap, topic, path, group string) {
-	client, err := kgo.NewClient(kgo.SeedBrokers(bootstrap), kgo.TransactionalID(topic),
+	client, err := newClient(kgo.SeedBrokers(bootstrap), kgo.TransactionalID(topic),
 		kgo.RecordPartitioner(kgo.ManualPartitioner()))
 	check(err)
 	defer client.Close()
@@ -132,7 +132,7 @@ func consume(ctx context.Context, bootstrap, topic string, count int, group stri
 		options = append(options, kgo.ConsumerGroup(group), kgo.ConsumeTopics(topic), kgo.DisableAutoCommit(),
 			kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()))
 	}
-	client, err := kgo.NewClient(options...)
+	client, err := newClient(options...)
 	check(err)
 	defer client.Close()
 	out := bufio.NewWriter(os.Stdout)
@@ -213,7 +213,7 @@ func (m *member) join(ctx context.Context, bootstrap, protocol, balancer string)
 	if protocol == "consumer" {
 		options = append(options, kgo.ServerSideBalancer())
 	}
-	client, err := kgo.NewClient(options...)
+	client, err := newClient(options...)
 	check(err)
 	m.client = client
 	go m.read(ctx)

@@ -72,7 +72,7 @@ public final class Client {
             "linger.ms", 20, mode.isEmpty() ? "client.id" : "enable.idempotence", mode.isEmpty() ? "java" : true);
         List<Future<RecordMetadata>> sent = new ArrayList<>();
         try (KafkaProducer<byte[], byte[]> producer =
-                 new KafkaProducer<>(config, new ByteArraySerializer(), new ByteArraySerializer());
+                 new KafkaProducer<>(Login.with(config), new ByteArraySerializer(), new ByteArraySerializer());
              BufferedReader lines = Files.newBufferedReader(Path.of(path))) {
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
                 String[] field = line.split("\t", -1);
@@ -149,10 +149,10 @@ public final class Client {
         String assignors = String.join(",", CooperativeStickyAssignor.class.getName(), RangeAssignor.class.getName(),
             RoundRobinAssignor.class.getName(), StickyAssignor.class.getName());
         boolean isClassic = protocol.equals("classic");     // the other kind leaves assigning to the broker
-        try (KafkaConsumer<byte[], byte[]> consumer = new KafkaConsumer<>(Map.of("bootstrap.servers", bootstrap,
+        try (KafkaConsumer<byte[], byte[]> consumer = new KafkaConsumer<>(Login.with(Map.of("bootstrap.servers", bootstrap,
                  "enable.auto.commit", false, "group.id", group, "auto.offset.reset", "earliest",
                  "group.protocol", protocol, "isolation.level", "read_committed",
-                 isClassic ? "partition.assignment.strategy" : "client.id", isClassic ? assignors : "java"),
+                 isClassic ? "partition.assignment.strategy" : "client.id", isClassic ? assignors : "java")),
                  new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
             consumer.subscribe(List.of(topic));
             print(consumer, count);

@@ -26,9 +26,9 @@ public final class Writer {
         AtomicReference<Exception> problem = new AtomicReference<>();
         AtomicLong gap = new AtomicLong();
         long[] last = new long[partitions]; // of the callbacks, which one thread makes
-        try (KafkaProducer<byte[], byte[]> producer = new KafkaProducer<>(Map.of("bootstrap.servers", args[0],
+        try (KafkaProducer<byte[], byte[]> producer = new KafkaProducer<>(Login.with(Map.of("bootstrap.servers", args[0],
                  "acks", "all", "enable.idempotence", true, "linger.ms", 1, "delivery.timeout.ms", 60000,
-                 "max.block.ms", 60000), new ByteArraySerializer(), new ByteArraySerializer())) {
+                 "max.block.ms", 60000)), new ByteArraySerializer(), new ByteArraySerializer())) {
             for (int number = first; System.in.available() == 0; number++) {
                 for (int i = 0; i < partitions; i++) {
                     int partition = i;

@@ -8,6 +8,11 @@ import snappy from 'kafkajs-snappy'
 const { CompressionCodecs, CompressionTypes, Kafka, Partitioners, logLevel } = kafkajs
 CompressionCodecs[CompressionTypes.Snappy] = snappy
 
+// Over TLS, if the environment says how (tests/lib/secure.py).
+const { LOGIN_CA, LOGIN_MECHANISM, LOGIN_USER: username, LOGIN_PASSWORD: password } = process.env
+const login = LOGIN_MECHANISM &&
+  { ssl: { ca: [readFileSync(LOGIN_CA)] }, sasl: { mechanism: LOGIN_MECHANISM.toLowerCase(), username, password } }
+
 const decode = text => (text === '-' ? null : Buffer.from(text, 'hex'))
 
 function headersOf (text) {
@@ -28,7 +33,7 @@ function messagesOf (path) {
 
 async function produce (bootstrap, topic, codec, path, mode) {
   const compression = { none: CompressionTypes.None, gzip: CompressionTypes.GZIP, snappy: CompressionTypes.Snappy }[codec]
-  const kafka = new Kafka({ brokers: [bootstrap], logLevel: logLevel.ERROR })
+  const kafka = new Kafka({ ...login, brokers: [bootstrap], logLevel: logLevel.ERROR })
   const producer = kafka.producer({
     createPartitioner: Partitioners.DefaultPartitioner,
     idempotent: mode === 'idempotent',
@@ -43,7 +48,7 @@ async function produce (bootstrap, topic, codec, path, mode) {
 }
 
 async function transact (bootstrap, topic, path, group) {
-  const kafka = new Kafka({ brokers: [bootstrap], logLevel: logLevel.ERROR })
+  const kafka = new Kafka({ ...login, brokers: [bootstrap], logLevel: logLevel.ERROR })
   const producer = kafka.producer({
     createPartitioner: Partitioners.DefaultPartitioner, idempotent: true, maxInFlightRequests: 1, transactionalId: topic
   })
@@ -65,7 +70,7 @@ async function transact (bootstrap, topic, path, group) {
 const encode = data => (data === null || data === undefined ? '-' : Buffer.from(data).toString('hex'))
 
 async function consume (bootstrap, topic, count, group) {
-  const kafka = new Kafka({ brokers: [bootstrap], logLevel: logLevel.ERROR })
+  const kafka = new Kafka({ ...login, brokers: [bootstrap], logLevel: logLevel.ERROR })
   const consumer = kafka.consumer({ groupId: group })
   const lines = []
   await consumer.connect()
@@ -103,7 +108,7 @@ async function join (kafka, name, groupId, topic) {
 }
 
 async function members (bootstrap) {
-  const kafka = new Kafka({ brokers: [bootstrap], logLevel: logLevel.NOTHING })
+  const kafka = new Kafka({ ...login, brokers: [bootstrap], logLevel: logLevel.NOTHING })
   const running = new Map()
   for await (const line of createInterface({ input: process.stdin })) {
     const [what, name, group, , topic] = line.split(' ')

@@ -72,6 +72,7 @@ func configNew() *sarama.Config {
 	config := sarama.NewConfig()
 	config.Version = sarama.V2_8_0_0
 	config.Consumer.IsolationLevel = sarama.ReadCommitted
+	login(config)
 	return config
 }
 
