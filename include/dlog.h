@@ -103,10 +103,10 @@
  * is after linger_ms or dlog_flush(); a loss of power may take those back.
  *
  * Of a `dlogd` that replicates, it gives what consumers get: records below the high watermark. The
- * open waits up to a second for the broker to begin publishing that. If the broker is not running,
- * it gives what was published last, which may be nothing. With `sees_written` it also gives records
- * that the broker may cut off later, and then says DLOG_E_TAKEN_BACK. Records of open and aborted
- * transactions are given like others.
+ * open waits about a second, five at most, for the broker to publish that. If it is not running,
+ * the reader gives what was published last, which may be nothing. With `sees_written` it also gives
+ * records that the broker may cut off later, and then says DLOG_E_TAKEN_BACK. Records of open and
+ * aborted transactions are given like others.
  *
  * NAMED READERS
  *
