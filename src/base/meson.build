@@ -9,6 +9,7 @@ module_sources = files(
   'hash.c',
   'heap.c',
   'hist.c',
+  'jsonw.c',
   'list.c',
   'map.c',
   'mem.c',

@@ -5,8 +5,8 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/jsonw.h"
 #include "cli/cli.h"
-#include "cli/cli_json.h"
 
 enum { TELL_NS = 500 * 1000 * 1000, NS_PER_S = 1000000000, TEXT_MAX = 1 << 16 };
 
@@ -81,7 +81,7 @@ static void print_text(const struct cli_bench *b, const char *what, double secon
 
 static enum err print_json(const struct cli_bench *b, double seconds)
 {
-    const struct cli_json_number numbers[] = {
+    const struct jsonw_number numbers[] = {
         {"records", b->records},
         {"bytes", b->bytes},
         {"failed", b->failed},
@@ -90,19 +90,18 @@ static enum err print_json(const struct cli_bench *b, double seconds)
         {"bytes_per_second", (int64_t)((double)b->bytes / seconds)},
     };
     struct buf text;
-    struct cli_json j;
+    struct jsonw j;
     enum err e;
 
     buf_init(&text, TEXT_MAX);
-    j = cli_json_init(&text);
-    cli_json_open(&j, '{');
-    cli_json_numbers(&j, numbers, sizeof(numbers) / sizeof(numbers[0]));
+    j = jsonw_init(&text);
+    jsonw_open(&j, '{');
+    jsonw_numbers(&j, numbers, sizeof(numbers) / sizeof(numbers[0]));
     for (size_t i = 0; i < 5 && b->has_latency; i++) {
-        cli_json_key(&j, KEYS[i]);
-        cli_json_i64(&j, (int64_t)hist_percentile(&b->us, PERCENTS[i]));
+        jsonw_put_i64(&j, KEYS[i], (int64_t)hist_percentile(&b->us, PERCENTS[i]));
     }
-    cli_json_close(&j, '}');
-    e = cli_json_done(&j);
+    jsonw_close(&j, '}');
+    e = jsonw_done(&j);
     if (e == E_OK)
         fprintf(b->cli->out, "%.*s\n", (int)text.size, (const char *)text.at);
     buf_release(&text);

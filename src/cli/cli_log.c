@@ -210,26 +210,23 @@ const char *cli_log_kind_text(enum log_walk_kind kind)
     return "batch";
 }
 
-void cli_log_record_json(struct cli_json *j, const struct record_view *record)
+void cli_log_record_json(struct jsonw *j, const struct record_view *record)
 {
     struct record_headers it = record_headers_init(record);
     struct record_header header;
 
-    cli_json_key(j, "offset");
-    cli_json_i64(j, record->offset);
-    cli_json_key(j, "timestamp");
-    cli_json_i64(j, record->timestamp_ms);
-    cli_json_bytes(j, "key", record->key);
-    cli_json_bytes(j, "value", record->value);
-    cli_json_key(j, "headers");
-    cli_json_open(j, '[');
+    jsonw_put_i64(j, "offset", record->offset);
+    jsonw_put_i64(j, "timestamp", record->timestamp_ms);
+    jsonw_bytes(j, "key", record->key);
+    jsonw_bytes(j, "value", record->value);
+    jsonw_put_open(j, "headers", '[');
     while (record_headers_next(&it, &header)) {
-        cli_json_open(j, '{');
-        cli_json_bytes(j, "name", header.key);
-        cli_json_bytes(j, "value", header.value);
-        cli_json_close(j, '}');
+        jsonw_open(j, '{');
+        jsonw_bytes(j, "name", header.key);
+        jsonw_bytes(j, "value", header.value);
+        jsonw_close(j, '}');
     }
-    cli_json_close(j, ']');
+    jsonw_close(j, ']');
 }
 
 static enum err append_field(const char *name, struct slice bytes, struct buf *out)

@@ -5,9 +5,9 @@
 
 #include "base/buf.h"
 #include "base/err.h"
+#include "base/jsonw.h"
 #include "base/report.h"
 #include "cli/cli.h"
-#include "cli/cli_json.h"
 #include "record/record.h"
 #include "storage/care/log_view.h"
 
@@ -60,7 +60,7 @@ bool cli_log_has_changed(const struct cli_log *log, const struct cli_log *now, i
 const char *cli_log_kind_text(enum log_walk_kind kind);
 
 /* The members of a record's object: offset, timestamp, key, value, headers. */
-void cli_log_record_json(struct cli_json *j, const struct record_view *record);
+void cli_log_record_json(struct jsonw *j, const struct record_view *record);
 
 /* The record in a line for people; what a terminal would obey is written as \xHH. */
 NODISCARD enum err cli_log_record_text(const struct record_view *record, struct buf *out);

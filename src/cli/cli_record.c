@@ -3,7 +3,7 @@
 #include <stdbool.h>
 #include <string.h>
 
-#include "cli/cli_json.h"
+#include "base/jsonw.h"
 #include "cli/cli_show.h"
 #include "cli/cli_time.h"
 
@@ -133,30 +133,25 @@ enum err cli_record_format(const struct cli_record *record, const char *format, 
 
 enum err cli_record_json(const struct cli_record *record, struct buf *out)
 {
-    struct cli_json j = cli_json_init(out);
+    struct jsonw j = jsonw_init(out);
     enum err e;
 
-    cli_json_open(&j, '{');
-    cli_json_key(&j, "topic");
-    cli_json_text(&j, record->topic);
-    cli_json_key(&j, "partition");
-    cli_json_i64(&j, record->partition);
-    cli_json_key(&j, "offset");
-    cli_json_i64(&j, record->offset);
-    cli_json_key(&j, "timestamp");
-    cli_json_i64(&j, record->timestamp_ms);
-    cli_json_bytes(&j, "key", record->key);
-    cli_json_bytes(&j, "value", record->value);
-    cli_json_key(&j, "headers");
-    cli_json_open(&j, '[');
+    jsonw_open(&j, '{');
+    jsonw_put_text(&j, "topic", record->topic);
+    jsonw_put_i64(&j, "partition", record->partition);
+    jsonw_put_i64(&j, "offset", record->offset);
+    jsonw_put_i64(&j, "timestamp", record->timestamp_ms);
+    jsonw_bytes(&j, "key", record->key);
+    jsonw_bytes(&j, "value", record->value);
+    jsonw_put_open(&j, "headers", '[');
     for (size_t i = 0; i < record->header_count; i++) {
-        cli_json_open(&j, '{');
-        cli_json_bytes(&j, "name", slice_of_text(record->headers[i].name));
-        cli_json_bytes(&j, "value", record->headers[i].value);
-        cli_json_close(&j, '}');
+        jsonw_open(&j, '{');
+        jsonw_bytes(&j, "name", slice_of_text(record->headers[i].name));
+        jsonw_bytes(&j, "value", record->headers[i].value);
+        jsonw_close(&j, '}');
     }
-    cli_json_close(&j, ']');
-    cli_json_close(&j, '}');
-    e = cli_json_done(&j);
+    jsonw_close(&j, ']');
+    jsonw_close(&j, '}');
+    e = jsonw_done(&j);
     return e == E_OK ? buf_append(out, "\n", 1) : e;
 }

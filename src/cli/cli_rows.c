@@ -18,10 +18,10 @@ void cli_rows_init(struct cli_rows *r, const struct cli *cli, const struct cli_c
     for (size_t i = 0; i < count; i++)
         r->titles[i] = columns[i].title;
     buf_init(&r->text, OUTPUT_MAX);
-    r->json = cli_json_init(&r->text);
+    r->json = jsonw_init(&r->text);
     cli_table_init(&r->table, r->titles, count);
     if (r->is_json)
-        cli_json_open(&r->json, '[');
+        jsonw_open(&r->json, '[');
 }
 
 static void begin(struct cli_rows *r)
@@ -29,22 +29,22 @@ static void begin(struct cli_rows *r)
     if (!r->is_json)
         return;
     if (r->at == 0)
-        cli_json_open(&r->json, '{');
-    cli_json_key(&r->json, r->columns[r->at].key);
+        jsonw_open(&r->json, '{');
+    jsonw_key(&r->json, r->columns[r->at].key);
 }
 
 static void end(struct cli_rows *r)
 {
     r->at = (r->at + 1) % r->count;
     if (r->is_json && r->at == 0)
-        cli_json_close(&r->json, '}');
+        jsonw_close(&r->json, '}');
 }
 
 void cli_rows_slice(struct cli_rows *r, struct slice text)
 {
     begin(r);
     if (r->is_json)
-        cli_json_string(&r->json, text);
+        jsonw_string(&r->json, text);
     else
         cli_table_slice(&r->table, text.at == NULL ? slice_of_text("-") : text);
     end(r);
@@ -59,7 +59,7 @@ void cli_rows_i64(struct cli_rows *r, int64_t value)
 {
     begin(r);
     if (r->is_json)
-        cli_json_i64(&r->json, value);
+        jsonw_i64(&r->json, value);
     else
         cli_table_cell(&r->table, "%lld", (long long)value);
     end(r);
@@ -69,7 +69,7 @@ void cli_rows_bool(struct cli_rows *r, bool value)
 {
     begin(r);
     if (r->is_json)
-        cli_json_bool(&r->json, value);
+        jsonw_bool(&r->json, value);
     else
         cli_table_cell(&r->table, "%s", value ? "yes" : "no");
     end(r);
@@ -79,7 +79,7 @@ void cli_rows_none(struct cli_rows *r)
 {
     begin(r);
     if (r->is_json)
-        cli_json_null(&r->json);
+        jsonw_null(&r->json);
     else
         cli_table_cell(&r->table, "-");
     end(r);
@@ -100,10 +100,10 @@ void cli_rows_ids(struct cli_rows *r, const int32_t *ids, int32_t count)
 {
     begin(r);
     if (r->is_json) {
-        cli_json_open(&r->json, '[');
+        jsonw_open(&r->json, '[');
         for (int32_t i = 0; i < count; i++)
-            cli_json_i64(&r->json, ids[i]);
-        cli_json_close(&r->json, ']');
+            jsonw_i64(&r->json, ids[i]);
+        jsonw_close(&r->json, ']');
     } else {
         ids_cell(r, ids, count);
     }
@@ -124,8 +124,8 @@ static enum err finish(struct cli_rows *r)
     assert(r->at == 0);
     if (!r->is_json)
         return cli_table_print(&r->table, 0, r->cli->colour, &r->text);
-    cli_json_close(&r->json, ']');
-    e = cli_json_done(&r->json);
+    jsonw_close(&r->json, ']');
+    e = jsonw_done(&r->json);
     return e == E_OK ? buf_append(&r->text, "\n", 1) : e;
 }
 

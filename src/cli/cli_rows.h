@@ -4,10 +4,10 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/jsonw.h"
 #include "base/report.h"
 #include "base/slice.h"
 #include "cli/cli_args.h"
-#include "cli/cli_json.h"
 #include "cli/cli_table.h"
 
 struct cli;
@@ -36,7 +36,7 @@ struct cli_rows {
     size_t at; /* column of the next cell */
     bool is_json;
     struct buf text;
-    struct cli_json json;
+    struct jsonw json;
     struct cli_table table;
     const char *titles[CLI_TABLE_COLUMNS_MAX];
 };

@@ -3,9 +3,9 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "base/jsonw.h"
 #include "cli/cli.h"
 #include "cli/cli_args.h"
-#include "cli/cli_json.h"
 #include "cli/cli_show.h"
 
 enum { OUTPUT_MAX = 1024 * 1024, TEXT_SIZE = 8192 };
@@ -15,20 +15,20 @@ const struct cli_option cli_say_options[] = {CLI_SAY_OPTION, {NULL, 0, NULL, NUL
 static void say_json(const struct cli *cli, struct cli_fields fields)
 {
     struct buf text;
-    struct cli_json j;
+    struct jsonw j;
 
     buf_init(&text, OUTPUT_MAX);
-    j = cli_json_init(&text);
-    cli_json_open(&j, '{');
+    j = jsonw_init(&text);
+    jsonw_open(&j, '{');
     for (size_t i = 0; i < fields.count; i++) {
-        cli_json_key(&j, fields.at[i].key);
+        jsonw_key(&j, fields.at[i].key);
         if (fields.at[i].text != NULL)
-            cli_json_text(&j, fields.at[i].text);
+            jsonw_text(&j, fields.at[i].text);
         else
-            cli_json_i64(&j, fields.at[i].number);
+            jsonw_i64(&j, fields.at[i].number);
     }
-    cli_json_close(&j, '}');
-    if (cli_json_done(&j) == E_OK)
+    jsonw_close(&j, '}');
+    if (jsonw_done(&j) == E_OK)
         fprintf(cli->out, "%.*s\n", (int)text.size, (const char *)text.at);
     buf_release(&text);
 }

@@ -4,9 +4,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/jsonw.h"
 #include "base/utf8.h"
 #include "cli/cli.h"
-#include "cli/cli_json.h"
 
 enum { NOTE_SIZE = 4096, ESCAPE_SIZE = 4 };
 

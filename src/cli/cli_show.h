@@ -11,7 +11,7 @@ struct cli;
 /*
  * Show: text of others, such as names of topics and groups, keys and headers, where a person reads
  * it. It must not act on the terminal: control characters (C0, DEL, C1) and bytes that are not
- * UTF-8 are written as \xHH. With --json they are data; see cli_json.h.
+ * UTF-8 are written as \xHH. With --json they are data; see base/jsonw.h.
  */
 enum { CLI_SHOW_SIZE = 1024 };
 

@@ -1,9 +1,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/jsonw.h"
 #include "cli/cli.h"
 #include "cli/cli_backup.h"
-#include "cli/cli_json.h"
 #include "cli/cli_show.h"
 #include "cli/cmd.h"
 
@@ -48,7 +48,7 @@ static enum err result_print(const struct cli *cli, const char *done,
                              const struct cli_backup_result *r, int64_t bad)
 {
     struct buf text;
-    struct cli_json j;
+    struct jsonw j;
     enum err e;
 
     if (!cli_args_has(cli->args, "json")) {
@@ -60,16 +60,13 @@ static enum err result_print(const struct cli *cli, const char *done,
         return E_OK;
     }
     buf_init(&text, OUTPUT_MAX);
-    j = cli_json_init(&text);
-    cli_json_open(&j, '{');
-    cli_json_key(&j, "files");
-    cli_json_i64(&j, r->files);
-    cli_json_key(&j, "bytes");
-    cli_json_i64(&j, r->bytes);
-    cli_json_key(&j, "damaged");
-    cli_json_i64(&j, bad);
-    cli_json_close(&j, '}');
-    e = cli_json_done(&j);
+    j = jsonw_init(&text);
+    jsonw_open(&j, '{');
+    jsonw_put_i64(&j, "files", r->files);
+    jsonw_put_i64(&j, "bytes", r->bytes);
+    jsonw_put_i64(&j, "damaged", bad);
+    jsonw_close(&j, '}');
+    e = jsonw_done(&j);
     if (e == E_OK)
         fprintf(cli->out, "%.*s\n", (int)text.size, (const char *)text.at);
     buf_release(&text);

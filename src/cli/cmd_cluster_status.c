@@ -1,9 +1,9 @@
 #include <pthread.h>
 #include <stdio.h>
 
+#include "base/jsonw.h"
 #include "cli/cli.h"
 #include "cli/cli_cluster.h"
-#include "cli/cli_json.h"
 #include "cli/cli_quorum.h"
 #include "cli/cli_show.h"
 #include "cli/cli_troubles.h"
@@ -498,22 +498,19 @@ static enum err status_print_json(const struct status *s)
                    {"coordinators_stuck", s->troubles.of[CLI_TROUBLE_COORDINATOR].count},
                    {"coordinators_ending_late", s->troubles.of[CLI_TROUBLE_ENDING_LATE].count}};
     struct buf text;
-    struct cli_json j;
+    struct jsonw j;
     enum err e;
 
     buf_init(&text, OUTPUT_MAX);
-    j = cli_json_init(&text);
-    cli_json_open(&j, '{');
-    cli_json_key(&j, "cluster");
-    cli_json_string(&j, s->cluster.cluster_id);
+    j = jsonw_init(&text);
+    jsonw_open(&j, '{');
+    jsonw_put_string(&j, "cluster", s->cluster.cluster_id);
     for (size_t i = 0; i < sizeof(numbers) / sizeof(numbers[0]); i++) {
-        cli_json_key(&j, numbers[i].name);
-        cli_json_i64(&j, numbers[i].value);
+        jsonw_put_i64(&j, numbers[i].name, numbers[i].value);
     }
-    cli_json_key(&j, "well");
-    cli_json_bool(&j, s->problems.size == 0);
-    cli_json_close(&j, '}');
-    e = cli_json_done(&j);
+    jsonw_put_bool(&j, "well", s->problems.size == 0);
+    jsonw_close(&j, '}');
+    e = jsonw_done(&j);
     if (e == E_OK)
         fprintf(s->cli->out, "%.*s\n", (int)text.size, (const char *)text.at);
     buf_release(&text);

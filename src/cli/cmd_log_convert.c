@@ -214,27 +214,26 @@ static enum err place(struct convert *c)
 static enum err print(struct convert *c, int64_t first, int64_t end)
 {
     struct buf out;
-    struct cli_json j;
-    const struct cli_json_number numbers[] = {{"start_offset", first},
-                                              {"end_offset", end},
-                                              {"records", c->records},
-                                              {"skipped_offsets", c->skipped}};
+    struct jsonw j;
+    const struct jsonw_number numbers[] = {{"start_offset", first},
+                                           {"end_offset", end},
+                                           {"records", c->records},
+                                           {"skipped_offsets", c->skipped}};
     enum err e;
 
     buf_init(&out, OUTPUT_MAX);
-    j = cli_json_init(&out);
+    j = jsonw_init(&out);
     if (!cli_args_has(c->cli->args, "json")) {
         e = cli_show_printf(&out, "%s: converted %lld records, offsets %lld to %lld", c->path,
                             (long long)c->records, (long long)first, (long long)end);
         if (e == E_OK && c->is_damaged)
             e = buf_printf(&out, ", %lld left out", (long long)c->skipped);
     } else {
-        cli_json_open(&j, '{');
-        cli_json_key(&j, "log");
-        cli_json_text(&j, c->path);
-        cli_json_numbers(&j, numbers, sizeof(numbers) / sizeof(numbers[0]));
-        cli_json_close(&j, '}');
-        e = cli_json_done(&j);
+        jsonw_open(&j, '{');
+        jsonw_put_text(&j, "log", c->path);
+        jsonw_numbers(&j, numbers, sizeof(numbers) / sizeof(numbers[0]));
+        jsonw_close(&j, '}');
+        e = jsonw_done(&j);
     }
     if (e == E_OK)
         e = buf_append(&out, "\n", 1);

@@ -26,10 +26,10 @@ struct dump {
     bool is_damaged;
 };
 
-static void json_batch(struct cli_json *j, const struct log_walk_item *item, const char *kind)
+static void json_batch(struct jsonw *j, const struct log_walk_item *item, const char *kind)
 {
     const struct batch_header *h = &item->header;
-    const struct cli_json_number numbers[] = {
+    const struct jsonw_number numbers[] = {
         {"offset", h->base_offset},
         {"last_offset", batch_last_offset(h)},
         {"pos", item->pos},
@@ -45,17 +45,12 @@ static void json_batch(struct cli_json *j, const struct log_walk_item *item, con
     };
     const char *codec = codec_name(batch_codec(h));
 
-    cli_json_key(j, "kind");
-    cli_json_text(j, kind);
-    cli_json_numbers(j, numbers, sizeof(numbers) / sizeof(numbers[0]));
-    cli_json_key(j, "codec");
-    cli_json_text(j, codec != NULL ? codec : "unknown");
-    cli_json_key(j, "transactional");
-    cli_json_bool(j, batch_is_transactional(h));
-    cli_json_key(j, "control");
-    cli_json_bool(j, batch_is_control(h));
-    cli_json_key(j, "log_append_time");
-    cli_json_bool(j, batch_is_log_append_time(h));
+    jsonw_put_text(j, "kind", kind);
+    jsonw_numbers(j, numbers, sizeof(numbers) / sizeof(numbers[0]));
+    jsonw_put_text(j, "codec", codec != NULL ? codec : "unknown");
+    jsonw_put_bool(j, "transactional", batch_is_transactional(h));
+    jsonw_put_bool(j, "control", batch_is_control(h));
+    jsonw_put_bool(j, "log_append_time", batch_is_log_append_time(h));
 }
 
 static bool is_message(const struct dump *d)
@@ -91,7 +86,7 @@ static enum err text_batch(struct dump *d, const struct log_walk_item *item)
 }
 
 /* The records of the batch. */
-static enum err add_records(struct dump *d, const struct log_walk_item *item, struct cli_json *j)
+static enum err add_records(struct dump *d, const struct log_walk_item *item, struct jsonw *j)
 {
     struct record_view view;
     enum err e = cli_frame_read(&d->frame, &d->walk, item);
@@ -104,35 +99,34 @@ static enum err add_records(struct dump *d, const struct log_walk_item *item, st
             e = cli_log_record_text(&view, &d->out);
             continue;
         }
-        cli_json_open(j, '{');
+        jsonw_open(j, '{');
         cli_log_record_json(j, &view);
-        cli_json_close(j, '}');
+        jsonw_close(j, '}');
     }
     return e == E_OK && d->left > 0 ? cli_frame_done(&d->frame) : e;
 }
 
 static enum err dump_batch(struct dump *d, const struct log_walk_item *item)
 {
-    struct cli_json j = cli_json_init(&d->out);
+    struct jsonw j = jsonw_init(&d->out);
     enum err bad = E_OK; /* the checksum is right and the content is not */
     enum err e = E_OK;
 
     if (d->is_json) {
-        cli_json_open(&j, '{');
+        jsonw_open(&j, '{');
         json_batch(&j, item, is_message(d) ? "message" : "batch");
     } else {
         e = text_batch(d, item);
     }
     if (d->has_records && e == E_OK) {
         if (d->is_json) {
-            cli_json_key(&j, "records");
-            cli_json_open(&j, '[');
+            jsonw_put_open(&j, "records", '[');
         }
         bad = add_records(d, item, &j);
         if (bad != E_OK && !cli_frame_is_wrong(bad))
             e = bad;
         if (d->is_json)
-            cli_json_close(&j, ']');
+            jsonw_close(&j, ']');
     } else {
         d->left--;
     }
@@ -141,21 +135,21 @@ static enum err dump_batch(struct dump *d, const struct log_walk_item *item)
     d->is_damaged |= bad != E_OK;
     if (!d->is_json)
         return e;
-    cli_json_key(&j, "error");
+    jsonw_key(&j, "error");
     if (bad != E_OK)
-        cli_json_text(&j, err_text(bad));
+        jsonw_text(&j, err_text(bad));
     else
-        cli_json_null(&j);
-    cli_json_close(&j, '}');
+        jsonw_null(&j);
+    jsonw_close(&j, '}');
     if (e == E_OK)
-        e = cli_json_done(&j);
+        e = jsonw_done(&j);
     return e == E_OK ? buf_append(&d->out, "\n", 1) : e;
 }
 
 static enum err dump_wrong(struct dump *d, const struct log_walk_item *item)
 {
     int64_t base = log_view_segment_at(&d->log.view, item->segment)->base_offset;
-    struct cli_json j;
+    struct jsonw j;
     enum err e;
 
     d->is_damaged = true;
@@ -164,22 +158,16 @@ static enum err dump_wrong(struct dump *d, const struct log_walk_item *item)
                           cli_log_kind_text(item->kind), (long long)item->offset,
                           (long long)item->offset_end - 1, (long long)item->pos,
                           (long long)(item->end - item->pos), (long long)base, item->why);
-    j = cli_json_init(&d->out);
-    cli_json_open(&j, '{');
-    cli_json_key(&j, "kind");
-    cli_json_text(&j, cli_log_kind_text(item->kind));
-    cli_json_key(&j, "offset");
-    cli_json_i64(&j, item->offset);
-    cli_json_key(&j, "last_offset");
-    cli_json_i64(&j, item->offset_end - 1);
-    cli_json_key(&j, "pos");
-    cli_json_i64(&j, item->pos);
-    cli_json_key(&j, "size");
-    cli_json_i64(&j, item->end - item->pos);
-    cli_json_key(&j, "error");
-    cli_json_text(&j, item->why);
-    cli_json_close(&j, '}');
-    e = cli_json_done(&j);
+    j = jsonw_init(&d->out);
+    jsonw_open(&j, '{');
+    jsonw_put_text(&j, "kind", cli_log_kind_text(item->kind));
+    jsonw_put_i64(&j, "offset", item->offset);
+    jsonw_put_i64(&j, "last_offset", item->offset_end - 1);
+    jsonw_put_i64(&j, "pos", item->pos);
+    jsonw_put_i64(&j, "size", item->end - item->pos);
+    jsonw_put_text(&j, "error", item->why);
+    jsonw_close(&j, '}');
+    e = jsonw_done(&j);
     return e == E_OK ? buf_append(&d->out, "\n", 1) : e;
 }
 

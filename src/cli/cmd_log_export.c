@@ -26,13 +26,13 @@ struct export
 
 static enum err add_line(struct export *x, const struct record_view *record)
 {
-    struct cli_json j = cli_json_init(&x->out);
+    struct jsonw j = jsonw_init(&x->out);
     enum err e;
 
-    cli_json_open(&j, '{');
+    jsonw_open(&j, '{');
     cli_log_record_json(&j, record);
-    cli_json_close(&j, '}');
-    e = cli_json_done(&j);
+    jsonw_close(&j, '}');
+    e = jsonw_done(&j);
     return e == E_OK ? buf_append(&x->out, "\n", 1) : e;
 }
 

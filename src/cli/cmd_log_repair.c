@@ -49,23 +49,20 @@ static enum err find_damage(struct repair *r, struct log_verify_result *found)
 
 static enum err say_json(struct repair *r, const struct log_verify_range *range, const char *error)
 {
-    struct cli_json j = cli_json_init(&r->out);
+    struct jsonw j = jsonw_init(&r->out);
     enum err e;
 
-    cli_json_open(&j, '{');
-    cli_json_key(&j, "offset");
-    cli_json_i64(&j, range->offset);
-    cli_json_key(&j, "offset_end");
-    cli_json_i64(&j, range->offset_end);
-    cli_json_key(&j, "repaired");
-    cli_json_bool(&j, error == NULL);
-    cli_json_key(&j, "error");
+    jsonw_open(&j, '{');
+    jsonw_put_i64(&j, "offset", range->offset);
+    jsonw_put_i64(&j, "offset_end", range->offset_end);
+    jsonw_put_bool(&j, "repaired", error == NULL);
+    jsonw_key(&j, "error");
     if (error == NULL)
-        cli_json_null(&j);
+        jsonw_null(&j);
     else
-        cli_json_text(&j, error);
-    cli_json_close(&j, '}');
-    e = cli_json_done(&j);
+        jsonw_text(&j, error);
+    jsonw_close(&j, '}');
+    e = jsonw_done(&j);
     return e == E_OK ? buf_append(&r->out, "\n", 1) : e;
 }
 

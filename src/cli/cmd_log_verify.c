@@ -30,80 +30,67 @@ static void segment_text(int64_t base_offset, char text_out[NAME_SIZE])
     snprintf(text_out, NAME_SIZE, "%020lld.log", (long long)base_offset);
 }
 
-static void json_ranges(struct cli_json *j, const struct log_verify_result *result)
+static void json_ranges(struct jsonw *j, const struct log_verify_result *result)
 {
-    cli_json_key(j, "ranges");
-    cli_json_open(j, '[');
+    jsonw_put_open(j, "ranges", '[');
     for (size_t i = 0; i < result->ranges.count; i++) {
         const struct log_verify_range *r = log_verify_range_at(result, i);
         char name[NAME_SIZE];
 
         segment_text(r->segment, name);
-        cli_json_open(j, '{');
-        cli_json_key(j, "kind");
-        cli_json_text(j, cli_log_kind_text(r->kind));
-        cli_json_key(j, "file");
-        cli_json_text(j, name);
-        cli_json_key(j, "pos");
-        cli_json_i64(j, r->pos);
-        cli_json_key(j, "end");
-        cli_json_i64(j, r->end);
-        cli_json_key(j, "offset");
-        cli_json_i64(j, r->offset);
-        cli_json_key(j, "offset_end");
-        cli_json_i64(j, r->offset_end);
-        cli_json_key(j, "why");
-        cli_json_text(j, r->why);
-        cli_json_close(j, '}');
+        jsonw_open(j, '{');
+        jsonw_put_text(j, "kind", cli_log_kind_text(r->kind));
+        jsonw_put_text(j, "file", name);
+        jsonw_put_i64(j, "pos", r->pos);
+        jsonw_put_i64(j, "end", r->end);
+        jsonw_put_i64(j, "offset", r->offset);
+        jsonw_put_i64(j, "offset_end", r->offset_end);
+        jsonw_put_text(j, "why", r->why);
+        jsonw_close(j, '}');
     }
-    cli_json_close(j, ']');
+    jsonw_close(j, ']');
 }
 
-static void json_files(struct cli_json *j, const struct log_verify_result *result)
+static void json_files(struct jsonw *j, const struct log_verify_result *result)
 {
-    cli_json_key(j, "files");
-    cli_json_open(j, '[');
+    jsonw_put_open(j, "files", '[');
     for (size_t i = 0; i < result->files.count; i++) {
         const struct log_verify_file *f = vec_at(&result->files, i);
 
-        cli_json_open(j, '{');
-        cli_json_key(j, "file");
-        cli_json_text(j, f->name);
-        cli_json_key(j, "entry");
+        jsonw_open(j, '{');
+        jsonw_put_text(j, "file", f->name);
+        jsonw_key(j, "entry");
         if (f->entry < 0)
-            cli_json_null(j);
+            jsonw_null(j);
         else
-            cli_json_i64(j, f->entry);
-        cli_json_key(j, "why");
-        cli_json_text(j, f->why);
-        cli_json_close(j, '}');
+            jsonw_i64(j, f->entry);
+        jsonw_put_text(j, "why", f->why);
+        jsonw_close(j, '}');
     }
-    cli_json_close(j, ']');
+    jsonw_close(j, ']');
 }
 
 static enum err print_json(struct verify_run *run, const char *path,
                            const struct log_verify_result *result)
 {
-    struct cli_json j = cli_json_init(&run->out);
-    const struct cli_json_number numbers[] = {{"start_offset", result->start_offset},
-                                              {"end_offset", result->end_offset},
-                                              {"segments", result->segments},
-                                              {"batches", result->batches},
-                                              {"bytes", result->bytes},
-                                              {"wrong_ranges", result->range_count},
-                                              {"wrong_files", result->file_count}};
+    struct jsonw j = jsonw_init(&run->out);
+    const struct jsonw_number numbers[] = {{"start_offset", result->start_offset},
+                                           {"end_offset", result->end_offset},
+                                           {"segments", result->segments},
+                                           {"batches", result->batches},
+                                           {"bytes", result->bytes},
+                                           {"wrong_ranges", result->range_count},
+                                           {"wrong_files", result->file_count}};
     enum err e;
 
-    cli_json_open(&j, '{');
-    cli_json_key(&j, "log");
-    cli_json_text(&j, path);
-    cli_json_key(&j, "right");
-    cli_json_bool(&j, log_verify_is_right(result));
-    cli_json_numbers(&j, numbers, sizeof(numbers) / sizeof(numbers[0]));
+    jsonw_open(&j, '{');
+    jsonw_put_text(&j, "log", path);
+    jsonw_put_bool(&j, "right", log_verify_is_right(result));
+    jsonw_numbers(&j, numbers, sizeof(numbers) / sizeof(numbers[0]));
     json_ranges(&j, result);
     json_files(&j, result);
-    cli_json_close(&j, '}');
-    e = cli_json_done(&j);
+    jsonw_close(&j, '}');
+    e = jsonw_done(&j);
     return e == E_OK ? buf_append(&run->out, "\n", 1) : e;
 }
 

@@ -5,11 +5,11 @@
 #include <unistd.h>
 
 #include "base/hist.h"
+#include "base/jsonw.h"
 #include "base/mem.h"
 #include "base/vec.h"
 #include "cli/cli.h"
 #include "cli/cli_cluster.h"
-#include "cli/cli_json.h"
 #include "cli/cli_show.h"
 #include "cli/cli_stop.h"
 #include "cli/cmd.h"
@@ -484,7 +484,7 @@ static void print_text(const struct probe *p)
 
 static enum err print_json(const struct probe *p)
 {
-    const struct cli_json_number numbers[] = {
+    const struct jsonw_number numbers[] = {
         {"acknowledged", p->written},
         {"failed", p->failed},
         {"late", p->late},
@@ -497,15 +497,15 @@ static enum err print_json(const struct probe *p)
         {"read_max_us", (int64_t)hist_percentile(&p->read_us, 100)},
     };
     struct buf text;
-    struct cli_json j;
+    struct jsonw j;
     enum err e;
 
     buf_init(&text, TEXT_MAX);
-    j = cli_json_init(&text);
-    cli_json_open(&j, '{');
-    cli_json_numbers(&j, numbers, sizeof(numbers) / sizeof(numbers[0]));
-    cli_json_close(&j, '}');
-    e = cli_json_done(&j);
+    j = jsonw_init(&text);
+    jsonw_open(&j, '{');
+    jsonw_numbers(&j, numbers, sizeof(numbers) / sizeof(numbers[0]));
+    jsonw_close(&j, '}');
+    e = jsonw_done(&j);
     if (e == E_OK)
         fprintf(p->cli->out, "%.*s\n", (int)text.size, (const char *)text.at);
     buf_release(&text);

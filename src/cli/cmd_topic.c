@@ -2,10 +2,10 @@
 #include <string.h>
 
 #include "base/buf.h"
+#include "base/jsonw.h"
 #include "base/vec.h"
 #include "cli/cli.h"
 #include "cli/cli_client.h"
-#include "cli/cli_json.h"
 #include "cli/cli_names.h"
 #include "cli/cli_say.h"
 #include "cli/cli_setting.h"
@@ -261,25 +261,22 @@ static int replication(const struct rd_kafka_metadata_topic *topic)
 
 static enum err list_json(const struct vec *topics, struct buf *out)
 {
-    struct cli_json j = cli_json_init(out);
+    struct jsonw j = jsonw_init(out);
     enum err e;
 
-    cli_json_open(&j, '[');
+    jsonw_open(&j, '[');
     for (size_t i = 0; i < topics->count; i++) {
         const struct rd_kafka_metadata_topic *topic =
             *(const struct rd_kafka_metadata_topic **)vec_at(topics, i);
 
-        cli_json_open(&j, '{');
-        cli_json_key(&j, "name");
-        cli_json_text(&j, topic->topic);
-        cli_json_key(&j, "partitions");
-        cli_json_i64(&j, topic->partition_cnt);
-        cli_json_key(&j, "replication");
-        cli_json_i64(&j, replication(topic));
-        cli_json_close(&j, '}');
+        jsonw_open(&j, '{');
+        jsonw_put_text(&j, "name", topic->topic);
+        jsonw_put_i64(&j, "partitions", topic->partition_cnt);
+        jsonw_put_i64(&j, "replication", replication(topic));
+        jsonw_close(&j, '}');
     }
-    cli_json_close(&j, ']');
-    e = cli_json_done(&j);
+    jsonw_close(&j, ']');
+    e = jsonw_done(&j);
     return e == E_OK ? buf_append(out, "\n", 1) : e;
 }
 

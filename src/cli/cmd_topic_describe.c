@@ -2,9 +2,9 @@
 #include <string.h>
 
 #include "base/buf.h"
+#include "base/jsonw.h"
 #include "cli/cli.h"
 #include "cli/cli_client.h"
-#include "cli/cli_json.h"
 #include "cli/cli_show.h"
 #include "cli/cli_table.h"
 #include "cli/cmd.h"
@@ -126,62 +126,57 @@ static bool setting_is_shown(const rd_kafka_ConfigEntry_t *entry)
            rd_kafka_ConfigEntry_source(entry) != RD_KAFKA_CONFIG_SOURCE_DEFAULT_CONFIG;
 }
 
-static void json_ids(struct cli_json *j, const char *key, const int32_t *ids, int count)
+static void json_ids(struct jsonw *j, const char *key, const int32_t *ids, int count)
 {
-    cli_json_key(j, key);
-    cli_json_open(j, '[');
+    jsonw_put_open(j, key, '[');
     for (int i = 0; i < count; i++)
-        cli_json_i64(j, ids[i]);
-    cli_json_close(j, ']');
+        jsonw_i64(j, ids[i]);
+    jsonw_close(j, ']');
 }
 
-static void json_offset(struct cli_json *j, const char *key, int64_t offset)
+static void json_offset(struct jsonw *j, const char *key, int64_t offset)
 {
-    cli_json_key(j, key);
+    jsonw_key(j, key);
     if (offset < 0)
-        cli_json_null(j);
+        jsonw_null(j);
     else
-        cli_json_i64(j, offset);
+        jsonw_i64(j, offset);
 }
 
-static void json_partition(struct cli_json *j, const struct view *v,
+static void json_partition(struct jsonw *j, const struct view *v,
                            const struct rd_kafka_metadata_partition *p)
 {
-    cli_json_open(j, '{');
-    cli_json_key(j, "partition");
-    cli_json_i64(j, p->id);
-    cli_json_key(j, "leader");
+    jsonw_open(j, '{');
+    jsonw_put_i64(j, "partition", p->id);
+    jsonw_key(j, "leader");
     if (p->leader < 0)
-        cli_json_null(j);
+        jsonw_null(j);
     else
-        cli_json_i64(j, p->leader);
+        jsonw_i64(j, p->leader);
     json_ids(j, "replicas", p->replicas, p->replica_cnt);
     json_ids(j, "isr", p->isrs, p->isr_cnt);
     json_offset(j, "start_offset", offset_find(v->starts, p->id));
     json_offset(j, "end_offset", offset_find(v->ends, p->id));
-    cli_json_close(j, '}');
+    jsonw_close(j, '}');
 }
 
-static void view_json(const struct view *v, struct cli_json *j)
+static void view_json(const struct view *v, struct jsonw *j)
 {
-    cli_json_open(j, '{');
-    cli_json_key(j, "name");
-    cli_json_text(j, v->topic->topic);
-    cli_json_key(j, "partitions");
-    cli_json_open(j, '[');
+    jsonw_open(j, '{');
+    jsonw_put_text(j, "name", v->topic->topic);
+    jsonw_put_open(j, "partitions", '[');
     for (int i = 0; i < v->topic->partition_cnt; i++)
         json_partition(j, v, &v->topic->partitions[i]);
-    cli_json_close(j, ']');
-    cli_json_key(j, "settings");
-    cli_json_open(j, '{');
+    jsonw_close(j, ']');
+    jsonw_put_open(j, "settings", '{');
     for (size_t i = 0; i < v->setting_count; i++) {
         if (!setting_is_shown(v->settings[i]))
             continue;
-        cli_json_key(j, rd_kafka_ConfigEntry_name(v->settings[i]));
-        cli_json_text(j, rd_kafka_ConfigEntry_value(v->settings[i]));
+        jsonw_put_text(j, rd_kafka_ConfigEntry_name(v->settings[i]),
+                       rd_kafka_ConfigEntry_value(v->settings[i]));
     }
-    cli_json_close(j, '}');
-    cli_json_close(j, '}');
+    jsonw_close(j, '}');
+    jsonw_close(j, '}');
 }
 
 static void cell_ids(struct cli_table *table, const int32_t *ids, int count)
@@ -277,11 +272,11 @@ static enum err describe_all(const struct cli *cli, struct cli_client *client, s
                              int *code_out)
 {
     bool json = cli_args_has(cli->args, "json");
-    struct cli_json j = cli_json_init(out);
+    struct jsonw j = jsonw_init(out);
     enum err e = E_OK;
 
     if (json)
-        cli_json_open(&j, '[');
+        jsonw_open(&j, '[');
     for (int i = 0; e == E_OK && i < cli_args_word_count(cli->args); i++) {
         struct view v = {.setting_count = 0};
         struct report report = {0};
@@ -303,8 +298,8 @@ static enum err describe_all(const struct cli *cli, struct cli_client *client, s
     }
     if (!json)
         return e;
-    cli_json_close(&j, ']');
-    e = cli_json_done(&j);
+    jsonw_close(&j, ']');
+    e = jsonw_done(&j);
     return e == E_OK ? buf_append(out, "\n", 1) : e;
 }
 

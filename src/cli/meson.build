@@ -13,7 +13,6 @@ module_sources = files(
   'cli_file.c',
   'cli_frame.c',
   'cli_group.c',
-  'cli_json.c',
   'cli_layout.c',
   'cli_line_record.c',
   'cli_lines.c',

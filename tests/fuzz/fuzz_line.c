@@ -19,7 +19,7 @@ static bool is_same(struct slice a, struct slice b)
 static bool write_line(const struct record_draft *draft, struct buf *line)
 {
     const struct batch_options options = batch_options_init(0);
-    struct cli_json json = cli_json_init(line);
+    struct jsonw json = jsonw_init(line);
     struct batch_builder builder;
     struct record_view view;
     struct record_iter it;
@@ -33,10 +33,10 @@ static bool write_line(const struct record_draft *draft, struct buf *line)
         FUZZ_CHECK(batch_builder_finish(&builder, &batch) == E_OK);
         FUZZ_CHECK(record_iter_init(&it, buf_slice(&batch), NULL) == E_OK);
         FUZZ_CHECK(record_iter_next(&it, &view));
-        cli_json_open(&json, '{');
+        jsonw_open(&json, '{');
         cli_log_record_json(&json, &view);
-        cli_json_close(&json, '}');
-        FUZZ_CHECK(cli_json_done(&json) == E_OK);
+        jsonw_close(&json, '}');
+        FUZZ_CHECK(jsonw_done(&json) == E_OK);
     }
     batch_builder_release(&builder);
     buf_release(&batch);

@@ -2,56 +2,56 @@
 
 #include <stdio.h>
 
+#include "base/jsonw.h"
 #include "base/utf8.h"
-#include "cli/cli_json.h"
 
-static void expect(struct cli_json *j, const char *text)
+static void expect(struct jsonw *j, const char *text)
 {
-    assert_int_equal(cli_json_done(j), E_OK);
+    assert_int_equal(jsonw_done(j), E_OK);
     assert_int_equal(j->buf->size, strlen(text));
     assert_memory_equal(j->buf->at, text, j->buf->size);
     buf_release(j->buf);
 }
 
-static struct cli_json begin(struct buf *buf)
+static struct jsonw begin(struct buf *buf)
 {
     buf_init(buf, 1 << 20);
-    return cli_json_init(buf);
+    return jsonw_init(buf);
 }
 
 static void nesting_and_commas(void **state)
 {
     struct buf buf;
-    struct cli_json j = begin(&buf);
+    struct jsonw j = begin(&buf);
 
-    cli_json_open(&j, '[');
-    cli_json_open(&j, '{');
-    cli_json_key(&j, "a");
-    cli_json_open(&j, '[');
-    cli_json_close(&j, ']');
-    cli_json_key(&j, "b");
-    cli_json_bool(&j, true);
-    cli_json_key(&j, "c");
-    cli_json_null(&j);
-    cli_json_close(&j, '}');
-    cli_json_open(&j, '{');
-    cli_json_close(&j, '}');
-    cli_json_bool(&j, false);
-    cli_json_close(&j, ']');
+    jsonw_open(&j, '[');
+    jsonw_open(&j, '{');
+    jsonw_key(&j, "a");
+    jsonw_open(&j, '[');
+    jsonw_close(&j, ']');
+    jsonw_key(&j, "b");
+    jsonw_bool(&j, true);
+    jsonw_key(&j, "c");
+    jsonw_null(&j);
+    jsonw_close(&j, '}');
+    jsonw_open(&j, '{');
+    jsonw_close(&j, '}');
+    jsonw_bool(&j, false);
+    jsonw_close(&j, ']');
     expect(&j, "[{\"a\":[],\"b\":true,\"c\":null},{},false]");
 }
 
 static void numbers_keep_all_digits(void **state)
 {
     struct buf buf;
-    struct cli_json j = begin(&buf);
+    struct jsonw j = begin(&buf);
 
-    cli_json_open(&j, '[');
-    cli_json_i64(&j, 9007199254740993); /* 2^53 + 1 */
-    cli_json_i64(&j, INT64_MAX);
-    cli_json_i64(&j, INT64_MIN);
-    cli_json_i64(&j, 0);
-    cli_json_close(&j, ']');
+    jsonw_open(&j, '[');
+    jsonw_i64(&j, 9007199254740993); /* 2^53 + 1 */
+    jsonw_i64(&j, INT64_MAX);
+    jsonw_i64(&j, INT64_MIN);
+    jsonw_i64(&j, 0);
+    jsonw_close(&j, ']');
     expect(&j, "[9007199254740993,9223372036854775807,-9223372036854775808,0]");
 }
 
@@ -59,21 +59,21 @@ static void strings_are_escaped(void **state)
 {
     static const char TEXT[] = "a\"b\\c\b\f\n\r\t\x01\x1f\x7f/\xc3\xa9\xf0\x9f\x98\x80\0z";
     struct buf buf;
-    struct cli_json j = begin(&buf);
+    struct jsonw j = begin(&buf);
 
-    cli_json_string(&j, slice_of(TEXT, sizeof(TEXT) - 1));
+    jsonw_string(&j, slice_of(TEXT, sizeof(TEXT) - 1));
     expect(&j, "\"a\\\"b\\\\c\\b\\f\\n\\r\\t\\u0001\\u001f\x7f/\xc3\xa9\xf0\x9f\x98\x80\\u0000z\"");
 }
 
 static void null_and_empty_differ(void **state)
 {
     struct buf buf;
-    struct cli_json j = begin(&buf);
+    struct jsonw j = begin(&buf);
 
-    cli_json_open(&j, '[');
-    cli_json_text(&j, NULL);
-    cli_json_text(&j, "");
-    cli_json_close(&j, ']');
+    jsonw_open(&j, '[');
+    jsonw_text(&j, NULL);
+    jsonw_text(&j, "");
+    jsonw_close(&j, ']');
     expect(&j, "[null,\"\"]");
 }
 
@@ -100,10 +100,10 @@ static void utf8(void **state)
 static void bad_bytes_are_replaced_one_by_one(void **state)
 {
     struct buf buf;
-    struct cli_json j = begin(&buf);
+    struct jsonw j = begin(&buf);
 
-    cli_json_text(&j, "a\xff\xfe"
-                      "b\xc3");
+    jsonw_text(&j, "a\xff\xfe"
+                   "b\xc3");
     expect(&j, "\"a\xef\xbf\xbd\xef\xbf\xbd"
                "b\xef\xbf\xbd\"");
 }
@@ -121,10 +121,10 @@ static void base64(void **state)
 
     for (size_t i = 0; i < sizeof(CASES) / sizeof(CASES[0]); i++) {
         struct buf buf;
-        struct cli_json j = begin(&buf);
+        struct jsonw j = begin(&buf);
         char text[16];
 
-        cli_json_base64(&j, slice_of_text(CASES[i][0]));
+        jsonw_base64(&j, slice_of_text(CASES[i][0]));
         snprintf(text, sizeof(text), "\"%s\"", CASES[i][1]);
         expect(&j, text);
     }
@@ -133,28 +133,28 @@ static void base64(void **state)
 static void bytes_lose_nothing(void **state)
 {
     struct buf buf;
-    struct cli_json j = begin(&buf);
+    struct jsonw j = begin(&buf);
 
-    cli_json_open(&j, '{');
-    cli_json_bytes(&j, "a", slice_of_text("text"));
-    cli_json_bytes(&j, "b", slice_of_text("\xff\xfb"));
-    cli_json_bytes(&j, "c", slice_of(NULL, 0));
-    cli_json_close(&j, '}');
+    jsonw_open(&j, '{');
+    jsonw_bytes(&j, "a", slice_of_text("text"));
+    jsonw_bytes(&j, "b", slice_of_text("\xff\xfb"));
+    jsonw_bytes(&j, "c", slice_of(NULL, 0));
+    jsonw_close(&j, '}');
     expect(&j, "{\"a\":\"text\",\"b_base64\":\"//s=\",\"c\":null}");
 }
 
 static void the_error_is_sticky(void **state)
 {
     struct buf buf;
-    struct cli_json j;
+    struct jsonw j;
 
     buf_init(&buf, 4);
-    j = cli_json_init(&buf);
-    cli_json_open(&j, '[');
-    cli_json_text(&j, "does not fit");
-    cli_json_i64(&j, 1);
-    cli_json_close(&j, ']');
-    assert_int_equal(cli_json_done(&j), E_TOO_BIG);
+    j = jsonw_init(&buf);
+    jsonw_open(&j, '[');
+    jsonw_text(&j, "does not fit");
+    jsonw_i64(&j, 1);
+    jsonw_close(&j, ']');
+    assert_int_equal(jsonw_done(&j), E_TOO_BIG);
     buf_release(&buf);
 }
 

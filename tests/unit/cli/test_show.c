@@ -1,6 +1,6 @@
 #include "unit.h"
 
-#include "cli/cli_json.h"
+#include "base/jsonw.h"
 #include "cli/cli_show.h"
 
 static void expect(struct slice text, bool has_lines, const char *shown)
@@ -44,12 +44,12 @@ static void a_long_name_is_cut(void **state)
 static void json_escapes_them_too(void **state)
 {
     struct buf out;
-    struct cli_json j;
+    struct jsonw j;
 
     buf_init(&out, 1 << 20);
-    j = cli_json_init(&out);
-    cli_json_text(&j, "\x1b\xc2\x9bm\xc2\xa0");
-    assert_int_equal(cli_json_done(&j), E_OK);
+    j = jsonw_init(&out);
+    jsonw_text(&j, "\x1b\xc2\x9bm\xc2\xa0");
+    assert_int_equal(jsonw_done(&j), E_OK);
     assert_true(slice_equal_text(buf_slice(&out), "\"\\u001b\\u009bm\xc2\xa0\""));
     buf_release(&out);
 }

@@ -1,4 +1,4 @@
-#include "cli/cli_json.h"
+#include "base/jsonw.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -9,24 +9,24 @@
 
 enum { NUMBER_TEXT_MAX = 24 };
 
-struct cli_json cli_json_init(struct buf *buf)
+struct jsonw jsonw_init(struct buf *buf)
 {
-    return (struct cli_json){.buf = buf};
+    return (struct jsonw){.buf = buf};
 }
 
-static void put(struct cli_json *j, const void *bytes, size_t size)
+static void put(struct jsonw *j, const void *bytes, size_t size)
 {
     if (j->err == E_OK)
         j->err = buf_append(j->buf, bytes, size);
 }
 
-static void put_text(struct cli_json *j, const char *text)
+static void put_text(struct jsonw *j, const char *text)
 {
     put(j, text, strlen(text));
 }
 
 /* The comma before a value or key, unless it is the first or belongs to a key. */
-static void separate(struct cli_json *j)
+static void separate(struct jsonw *j)
 {
     uint32_t bit = (uint32_t)1 << j->depth;
 
@@ -36,30 +36,30 @@ static void separate(struct cli_json *j)
     j->after_key = false;
 }
 
-void cli_json_open(struct cli_json *j, char bracket)
+void jsonw_open(struct jsonw *j, char bracket)
 {
-    assert(j->depth + 1 < CLI_JSON_DEPTH_MAX);
+    assert(j->depth + 1 < JSONW_DEPTH_MAX);
     separate(j);
     put(j, &bracket, 1);
     j->depth++;
     j->some &= ~((uint32_t)1 << j->depth);
 }
 
-void cli_json_close(struct cli_json *j, char bracket)
+void jsonw_close(struct jsonw *j, char bracket)
 {
     assert(j->depth > 0 && !j->after_key);
     put(j, &bracket, 1);
     j->depth--;
 }
 
-void cli_json_key(struct cli_json *j, const char *name)
+void jsonw_key(struct jsonw *j, const char *name)
 {
-    cli_json_text(j, name);
+    jsonw_text(j, name);
     put(j, ":", 1);
     j->after_key = true;
 }
 
-void cli_json_i64(struct cli_json *j, int64_t value)
+void jsonw_i64(struct jsonw *j, int64_t value)
 {
     char text[NUMBER_TEXT_MAX];
 
@@ -68,19 +68,19 @@ void cli_json_i64(struct cli_json *j, int64_t value)
     put_text(j, text);
 }
 
-void cli_json_bool(struct cli_json *j, bool value)
+void jsonw_bool(struct jsonw *j, bool value)
 {
     separate(j);
     put_text(j, value ? "true" : "false");
 }
 
-void cli_json_null(struct cli_json *j)
+void jsonw_null(struct jsonw *j)
 {
     separate(j);
     put_text(j, "null");
 }
 
-static void put_escaped(struct cli_json *j, uint8_t byte)
+static void put_escaped(struct jsonw *j, uint8_t byte)
 {
     static const char NAMED[] = "\"\\\b\f\n\r\t";
     static const char LETTERS[] = "\"\\bfnrt";
@@ -94,13 +94,13 @@ static void put_escaped(struct cli_json *j, uint8_t byte)
     put_text(j, text);
 }
 
-void cli_json_string(struct cli_json *j, struct slice text)
+void jsonw_string(struct jsonw *j, struct slice text)
 {
     static const char REPLACEMENT[] = "\xef\xbf\xbd";
     size_t plain = 0; /* start of what goes out as it is */
 
     if (text.at == NULL) {
-        cli_json_null(j);
+        jsonw_null(j);
         return;
     }
     separate(j);
@@ -125,20 +125,54 @@ void cli_json_string(struct cli_json *j, struct slice text)
     put(j, "\"", 1);
 }
 
-void cli_json_text(struct cli_json *j, const char *text)
+void jsonw_text(struct jsonw *j, const char *text)
 {
-    cli_json_string(j, slice_of_text(text));
+    jsonw_string(j, slice_of_text(text));
 }
 
-void cli_json_numbers(struct cli_json *j, const struct cli_json_number *at, size_t count)
+void jsonw_raw(struct jsonw *j, struct slice value)
 {
-    for (size_t i = 0; i < count; i++) {
-        cli_json_key(j, at[i].key);
-        cli_json_i64(j, at[i].value);
-    }
+    separate(j);
+    put(j, value.at, value.size);
 }
 
-void cli_json_base64(struct cli_json *j, struct slice bytes)
+void jsonw_put_i64(struct jsonw *j, const char *key, int64_t value)
+{
+    jsonw_key(j, key);
+    jsonw_i64(j, value);
+}
+
+void jsonw_put_bool(struct jsonw *j, const char *key, bool value)
+{
+    jsonw_key(j, key);
+    jsonw_bool(j, value);
+}
+
+void jsonw_put_string(struct jsonw *j, const char *key, struct slice text)
+{
+    jsonw_key(j, key);
+    jsonw_string(j, text);
+}
+
+void jsonw_put_text(struct jsonw *j, const char *key, const char *text)
+{
+    jsonw_key(j, key);
+    jsonw_text(j, text);
+}
+
+void jsonw_put_open(struct jsonw *j, const char *key, char bracket)
+{
+    jsonw_key(j, key);
+    jsonw_open(j, bracket);
+}
+
+void jsonw_numbers(struct jsonw *j, const struct jsonw_number *at, size_t count)
+{
+    for (size_t i = 0; i < count; i++)
+        jsonw_put_i64(j, at[i].key, at[i].value);
+}
+
+void jsonw_base64(struct jsonw *j, struct slice bytes)
 {
     enum { CHUNK_SIZE = 3 * 256 }; /* only the last one gets padding */
     char text[BASE64_SIZE(CHUNK_SIZE)];
@@ -153,21 +187,21 @@ void cli_json_base64(struct cli_json *j, struct slice bytes)
     put(j, "\"", 1);
 }
 
-void cli_json_bytes(struct cli_json *j, const char *name, struct slice bytes)
+void jsonw_bytes(struct jsonw *j, const char *name, struct slice bytes)
 {
     char key[64];
 
     if (bytes.at == NULL || slice_is_utf8(bytes)) {
-        cli_json_key(j, name);
-        cli_json_string(j, bytes);
+        jsonw_key(j, name);
+        jsonw_string(j, bytes);
         return;
     }
     snprintf(key, sizeof(key), "%s_base64", name);
-    cli_json_key(j, key);
-    cli_json_base64(j, bytes);
+    jsonw_key(j, key);
+    jsonw_base64(j, bytes);
 }
 
-enum err cli_json_done(const struct cli_json *j)
+enum err jsonw_done(const struct jsonw *j)
 {
     assert(j->depth == 0 && !j->after_key);
     return j->err;
