@@ -8,6 +8,7 @@
 #include "record/batch.h"
 #include "record/control.h"
 #include "record/record.h"
+#include "wire/aborted.h"
 #include "wire/fetch.h"
 
 enum { VARINT_SIZE_MAX = 10, TAG_SIZE = 1 };
@@ -159,31 +160,10 @@ void api_records_init(struct api_records *r, struct wire_fetch_response_partitio
     };
 }
 
-/*
- * The broker names aborted transactions by producer and first offset, for readers of committed
- * records. One is over at its marker.
- */
 static bool is_aborted(const struct api_records *r, const struct batch_header *h)
 {
-    if ((h->attributes & BATCH_TRANSACTIONAL) == 0)
-        return false;
-    for (int32_t i = 0; i < r->in->aborted_transactions_count; i++) {
-        const struct wire_fetch_response_aborted_transaction *t = &r->in->aborted_transactions[i];
-
-        if (t->producer_id == h->producer_id && t->first_offset <= batch_last_offset(h))
-            return true;
-    }
-    return false;
-}
-
-static void marker_pass(struct api_records *r, const struct batch_header *h)
-{
-    for (int32_t i = 0; i < r->in->aborted_transactions_count; i++) {
-        struct wire_fetch_response_aborted_transaction *t = &r->in->aborted_transactions[i];
-
-        if (t->producer_id == h->producer_id && t->first_offset <= h->base_offset)
-            t->producer_id = BATCH_NO_PRODUCER_ID;
-    }
+    return batch_is_transactional(h) &&
+           wire_is_aborted(r->in, h->producer_id, batch_last_offset(h));
 }
 
 /* E_AGAIN: enough was written, and there is more in this batch. */
@@ -230,7 +210,7 @@ enum err api_records_write(struct api_records *r, struct api_shard *shard, uint3
         if (e != E_OK)
             break;
         if ((h.attributes & BATCH_CONTROL) != 0)
-            marker_pass(r, &h);
+            wire_aborted_end(r->in, h.producer_id, h.base_offset);
         else if (batch_last_offset(&h) >= r->from && !is_aborted(r, &h))
             e = batch_write(r, shard, number, out);
         if (e != E_OK)

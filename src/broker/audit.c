@@ -9,6 +9,7 @@
 #include "broker/session_priv.h"
 #include "broker/shard_priv.h"
 #include "trace/trace.h"
+#include "wire/acl.h"
 #include "wire/error.h"
 
 static bool is_change(enum authorise_operation operation)
@@ -16,36 +17,6 @@ static bool is_change(enum authorise_operation operation)
     return operation == AUTHORISE_CREATE || operation == AUTHORISE_DELETE ||
            operation == AUTHORISE_ALTER || operation == AUTHORISE_ALTER_CONFIGS ||
            operation == AUTHORISE_CLUSTER_ACTION;
-}
-
-const char *audit_resource_name(int resource)
-{
-    static const char NAMES[META_ACL_RESOURCES][20] = {
-        "any", "any", "topic", "group", "cluster", "transactional-id", "delegation-token", "user"};
-
-    return NAMES[resource > 0 && resource < META_ACL_RESOURCES ? resource : 0];
-}
-
-const char *audit_operation_name(int operation)
-{
-    static const char NAMES[META_ACL_OPERATIONS][16] = {"any",
-                                                        "any",
-                                                        "All",
-                                                        "Read",
-                                                        "Write",
-                                                        "Create",
-                                                        "Delete",
-                                                        "Alter",
-                                                        "Describe",
-                                                        "ClusterAction",
-                                                        "DescribeConfigs",
-                                                        "AlterConfigs",
-                                                        "IdempotentWrite",
-                                                        "CreateTokens",
-                                                        "DescribeTokens",
-                                                        "TwoPhaseCommit"};
-
-    return NAMES[operation > 0 && operation < META_ACL_OPERATIONS ? operation : 0];
 }
 
 /* Count an item that does not fit. */
@@ -69,7 +40,8 @@ void audit_note(struct audit *a, enum authorise_operation operation,
 
     if (a == NULL || !is_change(operation))
         return;
-    snprintf(item, sizeof(item), "%s:%.*s", audit_resource_name((int)resource), AUDIT_TEXT(name));
+    snprintf(item, sizeof(item), "%s:%.*s", wire_acl_resource_name((int)resource),
+             AUDIT_TEXT(name));
     list_add(a, &a->names, item);
 }
 
@@ -126,10 +98,11 @@ void audit_denial(struct broker_shard *shard, const struct audit_denial *d)
 
     counter_add(&shard->meter.denials, 1);
     if (trace_limit_pass(&shard->denials_limit, trace, TRACE_WARN, TRACE_AUDIT, "access_denied"))
-        trace_event(trace, TRACE_WARN, TRACE_AUDIT, "access_denied",
-                    TRACE_FIELDS(trace_text("principal", d->principal), trace_text("peer", d->peer),
-                                 trace_text("api", d->api),
-                                 trace_text("operation", audit_operation_name((int)d->operation)),
-                                 trace_text("resource", audit_resource_name((int)d->resource)),
-                                 trace_slice("name", d->name)));
+        trace_event(
+            trace, TRACE_WARN, TRACE_AUDIT, "access_denied",
+            TRACE_FIELDS(trace_text("principal", d->principal), trace_text("peer", d->peer),
+                         trace_text("api", d->api),
+                         trace_text("operation", wire_acl_operation_name((int)d->operation)),
+                         trace_text("resource", wire_acl_resource_name((int)d->resource)),
+                         trace_slice("name", d->name)));
 }

@@ -43,10 +43,6 @@ void audit_change(struct audit *audit, const char *format, ...)
 /* A slice for "%.*s". */
 #define AUDIT_TEXT(s) (int)(s).size, (s).size > 0 ? (const char *)(s).at : ""
 
-/* "Write" for Kafka's number of an operation, "topic" for that of a resource; else "any". */
-const char *audit_operation_name(int operation);
-const char *audit_resource_name(int resource);
-
 /* The answer is on its way; `peer` is the client's address. */
 void audit_trace(const struct request *req, const char *peer);
 

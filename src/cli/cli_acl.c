@@ -9,6 +9,7 @@
 #include "cli/cli.h"
 #include "cli/cli_rows.h"
 #include "config/config.h"
+#include "wire/acl.h"
 
 enum { ACLS_MAX = 10 * 1000 * 1000, TEXTS_SIZE_MAX = 1 << 30, PRINCIPAL_SIZE = 4096 };
 
@@ -34,25 +35,8 @@ enum {
 };
 enum { FIRST_NAMED = 2 };
 
-static const char *const RESOURCES[] = {
-    "topic", "group", "cluster", "transactional-id", "delegation-token", "user", NULL};
 static const char *const PATTERNS[] = {"match", "literal", "prefixed", NULL};
 static const char *const PERMISSIONS[] = {"deny", "allow", NULL};
-static const char *const OPERATIONS[] = {"all",
-                                         "read",
-                                         "write",
-                                         "create",
-                                         "delete",
-                                         "alter",
-                                         "describe",
-                                         "cluster-action",
-                                         "describe-configs",
-                                         "alter-configs",
-                                         "idempotent-write",
-                                         "create-tokens",
-                                         "describe-tokens",
-                                         "two-phase-commit",
-                                         NULL};
 
 static const char USER[] = "User:";
 static const char CLUSTER_NAME[] = "kafka-cluster";
@@ -166,12 +150,12 @@ static enum err operations_read(struct reading *r)
         for (size_t pos = 0; config_list_next(list, &pos, &item);) {
             int i = 0;
 
-            while (OPERATIONS[i] != NULL && !is_spelling_of(item, OPERATIONS[i]))
+            while (wire_acl_operations[i] != NULL && !is_spelling_of(item, wire_acl_operations[i]))
                 i++;
-            if (OPERATIONS[i] == NULL) {
+            if (wire_acl_operations[i] == NULL) {
                 report_set(r->report, "--operation %s: must be one of", list);
-                for (i = 0; OPERATIONS[i] != NULL; i++)
-                    report_append(r->report, "%s %s", i == 0 ? "" : ",", OPERATIONS[i]);
+                for (i = 0; wire_acl_operations[i] != NULL; i++)
+                    report_append(r->report, "%s %s", i == 0 ? "" : ",", wire_acl_operations[i]);
                 return E_INVAL;
             }
             r->operations |= BIT(FIRST_NAMED + i);
@@ -184,14 +168,14 @@ static enum err operations_read(struct reading *r)
 static const char *name_next(const struct reading *r, const struct kind *kind, size_t *at)
 {
     if (kind->resource != CLUSTER)
-        return cli_args_next(r->args, name_of(RESOURCES, kind->resource), at);
+        return cli_args_next(r->args, name_of(wire_acl_resources, kind->resource), at);
     return cli_args_has(r->args, "cluster") && (*at)++ == 0 ? CLUSTER_NAME : NULL;
 }
 
 static bool has_resource(const struct reading *r)
 {
     for (size_t i = 0; i < KIND_COUNT; i++) {
-        if (cli_args_has(r->args, name_of(RESOURCES, KINDS[i].resource)))
+        if (cli_args_has(r->args, name_of(wire_acl_resources, KINDS[i].resource)))
             return true;
     }
     return false;
@@ -210,7 +194,7 @@ static void operations_add(struct reading *r, unsigned operations)
 static enum err resource_check(const struct reading *r, const struct kind *kind, const char *name,
                                unsigned operations)
 {
-    const char *option = name_of(RESOURCES, kind->resource);
+    const char *option = name_of(wire_acl_resources, kind->resource);
     bool is_all = strcmp(name, "*") == 0;
 
     if (name[0] == 0) {
@@ -226,7 +210,7 @@ static enum err resource_check(const struct reading *r, const struct kind *kind,
         report_set(r->report, "--%s has only the operations all", option);
         for (int operation = READ; operation < OPERATION_END; operation++) {
             if ((kind->has & BIT(operation)) != 0)
-                report_append(r->report, ", %s", name_of(OPERATIONS, operation));
+                report_append(r->report, ", %s", name_of(wire_acl_operations, operation));
         }
     } else {
         return E_OK;
@@ -404,8 +388,8 @@ int cli_acls_print(struct cli_acls *acls, const struct cli *cli)
             continue;
         cli_rows_slice(&rows, a->principal);
         cli_rows_text(&rows, name_of(PERMISSIONS, a->permission));
-        cli_rows_text(&rows, name_of(OPERATIONS, a->operation));
-        cli_rows_text(&rows, name_of(RESOURCES, a->resource));
+        cli_rows_text(&rows, name_of(wire_acl_operations, a->operation));
+        cli_rows_text(&rows, name_of(wire_acl_resources, a->resource));
         cli_rows_slice(&rows, a->name);
         cli_rows_text(&rows, name_of(PATTERNS, a->pattern));
         cli_rows_slice(&rows, a->host);

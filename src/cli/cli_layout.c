@@ -431,7 +431,7 @@ enum err cli_layout_ask(struct cli_layout *l, const struct cli *cli, struct repo
 {
     struct wire_describe_cluster_response cluster = {0};
     struct cli_link *link = NULL;
-    struct cli_quorum quorum;
+    struct diagnosis_quorum quorum;
     enum err e = cli_link_open(cli, &link, report);
 
     if (e == E_OK)

@@ -8,7 +8,7 @@
 
 enum { CHANGE_MS = 15 * 1000 };
 
-enum err cli_quorum_ask(struct cli_link *link, struct cli_quorum *out, struct report *report)
+enum err cli_quorum_ask(struct cli_link *link, struct diagnosis_quorum *out, struct report *report)
 {
     struct wire_describe_quorum_request_partition_data part = {.partition_index = 0};
     struct wire_describe_quorum_request_topic_data topic = {
@@ -23,7 +23,7 @@ enum err cli_quorum_ask(struct cli_link *link, struct cli_quorum *out, struct re
                      ? E_NOMEM
                      : CLI_LINK_CALL(link, describe_quorum, DESCRIBE_QUORUM, &in, answer, report);
 
-    *out = (struct cli_quorum){.answer = e == E_OK ? answer : NULL};
+    *out = (struct diagnosis_quorum){.answer = e == E_OK ? answer : NULL};
     if (e == E_OK)
         e = cli_link_error(answer->error_code, answer->error_message, "describe the quorum",
                            report);
@@ -32,44 +32,6 @@ enum err cli_quorum_ask(struct cli_link *link, struct cli_quorum *out, struct re
     if (e == E_OK)
         out->log = &answer->topics[0].partitions[0];
     return e;
-}
-
-static const struct wire_describe_quorum_response_replica_state *replica_find(
-    const struct wire_describe_quorum_response_replica_state *at, int32_t count, int32_t id)
-{
-    const struct wire_describe_quorum_response_replica_state *found = NULL;
-
-    /* A node that got another disk is there twice for a while: the newer one counts. */
-    for (int32_t i = 0; i < count; i++) {
-        if (at[i].replica_id == id &&
-            (found == NULL || at[i].last_fetch_timestamp > found->last_fetch_timestamp))
-            found = &at[i];
-    }
-    return found;
-}
-
-const struct wire_describe_quorum_response_replica_state *cli_quorum_voter(
-    const struct cli_quorum *quorum, int32_t id)
-{
-    return replica_find(quorum->log->current_voters, quorum->log->current_voters_count, id);
-}
-
-const struct wire_describe_quorum_response_replica_state *cli_quorum_observer(
-    const struct cli_quorum *quorum, int32_t id)
-{
-    return replica_find(quorum->log->observers, quorum->log->observers_count, id);
-}
-
-int64_t cli_quorum_silent_ms(const struct cli_quorum *quorum,
-                             const struct wire_describe_quorum_response_replica_state *replica)
-{
-    const struct wire_describe_quorum_response_replica_state *leader =
-        cli_quorum_voter(quorum, quorum->log->leader_id);
-
-    /* By the leader's clock: its own time is that of the answer. */
-    if (leader == NULL || replica->last_fetch_timestamp < 0)
-        return INT64_MAX;
-    return leader->last_fetch_timestamp - replica->last_fetch_timestamp;
 }
 
 enum err cli_quorum_add(struct cli_link *link, const struct cli_voter *voter, struct report *report)

@@ -18,7 +18,7 @@ static int brokers_ask(struct cli *cli, struct cli_link *link)
                                                 {"STATE", "state"}, {"ROLE", "role"}};
     struct wire_describe_cluster_response out;
     struct report report = {0};
-    struct cli_quorum quorum;
+    struct diagnosis_quorum quorum;
     int32_t controller = -1;
     struct cli_rows rows;
     enum err e = cli_cluster_describe(link, &out, &report);

@@ -26,7 +26,7 @@ struct disk {
     int32_t id;
     bool is_voter;
     struct cli_voter voter; /* as it was: with its old disk */
-    struct cli_quorum quorum;
+    struct diagnosis_quorum quorum;
     int64_t replicas;  /* that it is to have */
     int64_t lagging;   /* of them */
     struct report why; /* something would be lost without the node; empty: nothing */
@@ -114,9 +114,9 @@ static enum err votes_look(struct disk *d, struct report *report)
         const struct wire_describe_quorum_response_replica_state *v =
             &d->quorum.log->current_voters[i];
 
-        following += v->replica_id != d->id && cli_quorum_silent_ms(&d->quorum, v) < SILENT_MS;
+        following += v->replica_id != d->id && diagnosis_silent_ms(&d->quorum, v) < SILENT_MS;
     }
-    count += cli_quorum_voter(&d->quorum, d->id) == NULL; /* it will be one again */
+    count += diagnosis_voter(&d->quorum, d->id) == NULL; /* it will be one again */
     if (following <= count / 2)
         report_set(&d->why,
                    "node %d votes, and without it %d of %d voters run: no majority. First start "
@@ -160,17 +160,17 @@ static enum err node_take(struct disk *d, struct report *report)
 {
     struct arena *arena = cli_link_arena(d->first);
     const struct wire_describe_quorum_response_replica_state *at;
-    struct cli_quorum quorum;
+    struct diagnosis_quorum quorum;
     enum err e = cli_cluster_describe(d->first, &d->cluster, report);
 
     if (e == E_OK)
         e = cli_quorum_ask(d->first, &quorum, report);
     if (e != E_OK)
         return e;
-    at = cli_quorum_voter(&quorum, d->id);
+    at = diagnosis_voter(&quorum, d->id);
     d->is_voter = at != NULL;
     if (at == NULL)
-        at = cli_quorum_observer(&quorum, d->id);
+        at = diagnosis_observer(&quorum, d->id);
     if (at == NULL) {
         report_set(report, "there is no node %d: dlog cluster quorum shows them", (int)d->id);
         return E_NOT_FOUND;
@@ -207,15 +207,15 @@ static void say_waiting(struct disk *d, const char *text)
 static const struct wire_describe_quorum_response_replica_state *new_disk(const struct disk *d)
 {
     const struct wire_describe_quorum_response_replica_state *at =
-        cli_quorum_voter(&d->quorum, d->id);
+        diagnosis_voter(&d->quorum, d->id);
     const struct wire_describe_quorum_response_replica_state *observer =
-        cli_quorum_observer(&d->quorum, d->id);
+        diagnosis_observer(&d->quorum, d->id);
 
     if (at == NULL ||
         (observer != NULL && observer->last_fetch_timestamp > at->last_fetch_timestamp))
         at = observer;
     return at != NULL && !uuid_equal(at->replica_directory_id, d->voter.directory) &&
-                   cli_quorum_silent_ms(&d->quorum, at) < SILENT_MS
+                   diagnosis_silent_ms(&d->quorum, at) < SILENT_MS
                ? at
                : NULL;
 }
@@ -283,7 +283,7 @@ static enum err vote_again(struct disk *d, struct report *report)
         e = look(d, report);
         if (e != E_OK)
             return e;
-        voter = cli_quorum_voter(&d->quorum, d->id);
+        voter = diagnosis_voter(&d->quorum, d->id);
         fresh = new_disk(d);
         if (voter != NULL && !uuid_equal(voter->replica_directory_id, d->voter.directory))
             return E_OK;

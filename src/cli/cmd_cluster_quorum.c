@@ -6,11 +6,11 @@
 
 /* dlog cluster quorum: who writes the metadata log, and how far the others are. */
 
-static void replica_print(struct cli_rows *rows, const char *role, const struct cli_quorum *q,
+static void replica_print(struct cli_rows *rows, const char *role, const struct diagnosis_quorum *q,
                           const struct wire_describe_quorum_response_replica_state *r)
 {
     int64_t lag = q->log->high_watermark - r->log_end_offset;
-    int64_t silent_ms = cli_quorum_silent_ms(q, r);
+    int64_t silent_ms = diagnosis_silent_ms(q, r);
 
     cli_rows_i64(rows, r->replica_id);
     cli_rows_text(rows, r->replica_id == q->log->leader_id ? "leader" : role);
@@ -28,7 +28,7 @@ static int quorum_ask(struct cli *cli, struct cli_link *link)
     static const struct cli_column COLUMNS[] = {{">ID", "id"},         {"ROLE", "role"},
                                                 {">END", "end"},       {">LAG", "lag"},
                                                 {">MS AGO", "ms_ago"}, {">EPOCH", "epoch"}};
-    struct cli_quorum q;
+    struct diagnosis_quorum q;
     struct report report = {0};
     struct cli_rows rows;
     enum err e = cli_quorum_ask(link, &q, &report);

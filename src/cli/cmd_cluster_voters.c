@@ -18,13 +18,12 @@ static enum err directory_find(struct cli_link *link, struct cli_voter *voter, b
                                struct report *report)
 {
     const struct wire_describe_quorum_response_replica_state *found;
-    struct cli_quorum quorum;
+    struct diagnosis_quorum quorum;
     enum err e = cli_quorum_ask(link, &quorum, report);
 
     if (e != E_OK)
         return e;
-    found =
-        is_voter ? cli_quorum_voter(&quorum, voter->id) : cli_quorum_observer(&quorum, voter->id);
+    found = is_voter ? diagnosis_voter(&quorum, voter->id) : diagnosis_observer(&quorum, voter->id);
     if (found == NULL) {
         report_set(report, "node %d is no %s: dlog cluster quorum shows what there is",
                    (int)voter->id, is_voter ? "voter" : "observer that could become a voter");

@@ -43,7 +43,6 @@ module_sources = files(
   'cli_table.c',
   'cli_text.c',
   'cli_time.c',
-  'cli_troubles.c',
   'cli_watch.c',
   'cmd_acl.c',
   'cmd_backup.c',

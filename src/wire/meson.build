@@ -159,7 +159,7 @@ endforeach
 wire_codecs = custom_target('wire codecs', input: wire_schema_files, output: wire_outputs,
   command: [python, wiregen, 'codecs', '@OUTDIR@', '@INPUT@'], depend_files: wiregen)
 
-module_sources = files('api.c', 'codec.c', 'error.c', 'header.c', 'metadata_record.c')
+module_sources = files('aborted.c', 'acl.c', 'api.c', 'codec.c', 'error.c', 'header.c', 'metadata_record.c')
 module_headers = [wire_codecs[0]]
 module_sources += wire_codecs[1]
 foreach i : range(wire_schemas.length())

@@ -224,12 +224,12 @@ def audit(lab):
         bob.ask("metadata", 12, topics=None)        # a list that leaves something out refuses nothing
         bob.produce("t", wire.batch([b"x"]))
     denied = [(d["principal"], d["api"], d["operation"], d["resource"], d["name"]) for d in lab.audit("access_denied")[before:]]
-    require(denied == [("User:bob", "Produce", "Write", "topic", "t")], f"{denied}")
+    require(denied == [("User:bob", "Produce", "write", "topic", "t")], f"{denied}")
     with lab.admin() as admin:
         admin.ask("incremental_alter_configs", 1, resources=[{"resource_type": 2, "resource_name": "t", "configs": [
             {"name": "retention.ms", "value": "86400001"}]}])
     changes = [line["changes"] for line in lab.audit("admin_action") if line["principal"] == "User:admin"]
-    for wanted in "remove password of ann,set password of ann", "add allow User:carl from * Describe on cluster:kafka-cluster", "set retention.ms":
+    for wanted in "remove password of ann,set password of ann", "add allow User:carl from * describe on cluster:kafka-cluster", "set retention.ms":
         require(wanted in changes, f"{wanted} is not among {changes}")
     require({line["mechanism"] for line in lab.audit("login")} == {*MECHANISMS, "Basic"}, "logins")
     with open(lab.audit_file, encoding="utf-8") as file:

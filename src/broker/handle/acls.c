@@ -5,6 +5,7 @@
 #include "broker/request_priv.h"
 #include "controller/controller.h"
 #include "meta/acls.h"
+#include "wire/acl.h"
 #include "wire/create_acls.h"
 #include "wire/delete_acls.h"
 #include "wire/describe_acls.h"
@@ -45,13 +46,13 @@ void handle_describe_acls(struct request *req, const struct wire_describe_acls_r
 }
 
 /* A creation and a filter have the same fields under other names. */
-#define AUDIT_ACL(req, verb, a, type, name, pattern, principal, host)                  \
-    audit_change((req)->audit, verb " %s %.*s from %.*s %s on %s:%.*s%s",              \
-                 (a)->permission_type == META_ACL_DENY    ? "deny"                     \
-                 : (a)->permission_type == META_ACL_ALLOW ? "allow"                    \
-                                                          : "any",                     \
-                 AUDIT_TEXT((a)->principal), AUDIT_TEXT((a)->host),                    \
-                 audit_operation_name((a)->operation), audit_resource_name((a)->type), \
+#define AUDIT_ACL(req, verb, a, type, name, pattern, principal, host)                        \
+    audit_change((req)->audit, verb " %s %.*s from %.*s %s on %s:%.*s%s",                    \
+                 (a)->permission_type == META_ACL_DENY    ? "deny"                           \
+                 : (a)->permission_type == META_ACL_ALLOW ? "allow"                          \
+                                                          : "any",                           \
+                 AUDIT_TEXT((a)->principal), AUDIT_TEXT((a)->host),                          \
+                 wire_acl_operation_name((a)->operation), wire_acl_resource_name((a)->type), \
                  AUDIT_TEXT((a)->name), (a)->pattern == META_ACL_PREFIXED ? "*" : "")
 
 /* A change that the controller decides. */
