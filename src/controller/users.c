@@ -7,6 +7,9 @@
 
 /* Users and their passwords: the keys are worked out here, because meta/ has no hash functions. */
 
+/* A real one has the size of its hash. Kafka stores any other, too, and no password matches it. */
+enum { SALTED_SIZE_MAX = 256 };
+
 /* Kafka's texts, where it has the same rule. NULL: it may be stored. */
 static const char *fault_of(
     const struct wire_alter_user_scram_credentials_request_scram_credential_upsertion *in)
@@ -19,8 +22,8 @@ static const char *fault_of(
         return "A user's name has at most 255 bytes, and no NUL";
     if (in->salt.size == 0 || in->salt.size > SASL_SALT_SIZE_MAX)
         return "A salt has 1 to 256 bytes";
-    if (in->salted_password.size != sasl_key_size((enum sasl_mechanism)in->mechanism))
-        return "The salted password has not the size of its mechanism's hash";
+    if (in->salted_password.size == 0 || in->salted_password.size > SALTED_SIZE_MAX)
+        return "A salted password has 1 to 256 bytes";
     return NULL;
 }
 

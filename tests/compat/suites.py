@@ -84,13 +84,11 @@ SUITES = [
           least=150, limit_s=600, settings={"auto.create.topics.enable": "false"}),
 ]
 
-# (suite, test, why): patterns of fnmatch. The first part fails on Apache Kafka, too.
+# (suite, test, why): patterns of fnmatch. They fail on Apache Kafka, too.
 KNOWN = [
     ("kafka-go", "TestConn/test_delete_topics*", "asks for a topic that it deleted, which makes it again"),
     ("kafka-go", "TestReaderConsumerGroup/consumer_group_rebalance", "two readers have to get 12 each of three times 8 records: by chance"),
     ("kafka-go", "TestReaderReadCompactedMessage", "wants segments of 200 bytes"),
-
-    ("kafka-go", "Test*UserScramCredentials", "sets a salted password of 18 bytes, which no password has: dlogd refuses it"),
 ]
 
 def reason(suite: str, test: str) -> str | None:

@@ -91,14 +91,16 @@ def users(lab):
         require(lab.attempt(mechanism, "ann", "one") == FAILED, f"the old password, by {mechanism}")
     found = lab.alter([login.upsertion("few", "x", iterations=4095), login.upsertion("many", "x", iterations=16385),
                        login.upsertion("", "x"), login.upsertion("x" * 256, "x"), {**login.upsertion("odd", "x"), "mechanism": 3},
-                       {**login.upsertion("short", "x"), "salted_password": b"x"}, login.upsertion("twice", "x"),
+                       *({**login.upsertion(name, "x"), "salted_password": b"x" * size}
+                         for name, size in (("empty", 0), ("short", 1), ("long", 256), ("huge", 257))), login.upsertion("twice", "x"),
                        login.upsertion("twice", "y"), login.upsertion("half", "x"), login.upsertion("bob", "pencil")],
                       [{"name": "nobody", "mechanism": 1}, {"name": "half", "mechanism": 2}])
-    require(found == {"few": 93, "many": 93, "": 93, "x" * 256: 93, "odd": 33, "short": 93, "twice": 92, "half": 91, "nobody": 91, "bob": 0},
-            f"{found}")
+    require(found == {"few": 93, "many": 93, "": 93, "x" * 256: 93, "odd": 33, "empty": 93, "short": 0, "long": 0, "huge": 93,
+                      "twice": 92, "half": 91, "nobody": 91, "bob": 0}, f"{found}")
+    require(lab.attempt("PLAIN", "short", "x") == FAILED, "a salted password that no password has")
     with lab.admin() as admin:
         names = [result["user"] for result in admin.ask("describe_user_scram_credentials", 0, users=None)["results"]]
-    require(names == ["admin", "ann", "bob"], f"{names}")
+    require(names == ["admin", "ann", "bob", "long", "short"], f"{names}")
 
 def strangers_learn_nothing(lab):
     """Neither the answer nor an early one tells an unknown user from a wrong password (CVE-2021-38153)."""
