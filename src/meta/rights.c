@@ -1,7 +1,5 @@
 #include "meta/rights.h"
 
-#include <string.h>
-
 #include "base/address.h"
 #include "meta/image.h"
 
@@ -17,8 +15,8 @@ static bool is_from(const struct meta_acl *acl, const struct meta_user *user)
 
     if (slice_equal_text(acl->host, "*") || slice_equal(acl->host, user->host))
         return true;
-    return acl->host.size > 0 && memchr(acl->host.at, '/', acl->host.size) != NULL &&
-           address_parse(acl->host, &range) == E_OK &&
+    /* One address has many spellings: for Java, ::1 is 0:0:0:0:0:0:0:1. */
+    return address_parse(acl->host, &range) == E_OK &&
            address_parse(user->host, &address) == E_OK && address_has(&range, &address);
 }
 

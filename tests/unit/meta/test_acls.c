@@ -150,6 +150,7 @@ static void rules(void **state)
         "allow User:eve from * ALL topic eves",
         "allow User:ann from * ALTER_CONFIGS cluster kafka-cluster",
         "allow User:ann from 2001:db8::/32 ALL txn pay",
+        "deny User:ann from 2001:db8:0:0:0:0:0:9 ALL txn pay",
         "allow User:zoe from * ALL topic zoe",
     };
     static const struct judged CASES[] = {
@@ -173,6 +174,7 @@ static void rules(void **state)
         {"? User:ann from 1.2.3.4 DESCRIBE_CONFIGS cluster kafka-cluster", META_ALLOWED},
         {"? User:ann from 1.2.3.4 ALTER cluster kafka-cluster", META_DENIED},
         {"? User:ann from 2001:db8::7 WRITE txn pay", META_ALLOWED},
+        {"? User:ann from 2001:db8::9 WRITE txn pay", META_DENIED}, /* as Java spells it */
         {"? User:ann from 1.2.3.4 WRITE txn pay", META_DENIED},
         {"? User:Ann from 1.2.3.4 READ topic orders", META_DENIED},
         {"? User:zoe from 1.2.3.4 ALTER topic zoe", META_ALLOWED},
