@@ -33,6 +33,20 @@ static void list_add(struct audit *a, struct audit_list *list, const char *item)
     }
 }
 
+bool audit_begin(struct request *req)
+{
+    struct audit *a = arena_alloc(&req->arena, sizeof(*a));
+
+    if (a == NULL)
+        return false;
+    a->principal = arena_copy(&req->arena, slice_of_text(session_principal(req->session)));
+    a->peer = arena_copy(&req->arena, slice_of_text(session_peer(req->session)));
+    if (a->principal.at == NULL || a->peer.at == NULL)
+        return false;
+    req->audit = a;
+    return true;
+}
+
 void audit_note(struct audit *a, enum authorise_operation operation,
                 enum authorise_resource resource, struct slice name)
 {
@@ -58,13 +72,13 @@ void audit_change(struct audit *a, const char *format, ...)
     list_add(a, &a->changes, item);
 }
 
-void audit_trace(const struct request *req, const char *peer)
+void audit_trace(const struct request *req)
 {
     const struct audit *a = req->audit;
 
     trace_event(req->shard->broker->trace, TRACE_INFO, TRACE_AUDIT, "admin_action",
-                TRACE_FIELDS(trace_text("api", req->api->name), trace_text("peer", peer),
-                             trace_text("principal", session_principal(req->session)),
+                TRACE_FIELDS(trace_text("api", req->api->name), trace_slice("peer", a->peer),
+                             trace_slice("principal", a->principal),
                              trace_slice("client_id", req->header.client_id),
                              trace_text("resources", a->names.text), trace_i64("more", a->more),
                              trace_text("error", wire_error_name(req->error_code)),

@@ -13,9 +13,9 @@ struct request;
 /*
  * Audit: who logged in, who was refused and who changed what, as events of the component audit.
  *
- * Requests of APIs that are AUDITED are traced when they are answered, one line each: the client,
- * the API, the resources that the gate was asked about, what was to change, and the first error of
- * the answer.
+ * Requests of APIs that are AUDITED are traced when they end, also if their client has left, one
+ * line each: the client, the API, the resources that the gate was asked about, what was to change,
+ * and the first error of the answer.
  *
  * Owner: the request, in its arena; NULL for requests of other APIs.
  */
@@ -27,10 +27,14 @@ struct audit_list {
 };
 
 struct audit {
-    struct audit_list names;   /* "topic:orders,topic:payments" */
-    struct audit_list changes; /* "set password of ann,remove password of bob" */
-    int32_t more;              /* items that did not fit */
+    struct slice principal, peer; /* copies: the request may outlive its session */
+    struct audit_list names;      /* "topic:orders,topic:payments" */
+    struct audit_list changes;    /* "set password of ann,remove password of bob" */
+    int32_t more;                 /* items that did not fit */
 };
+
+/* Before the handler runs. False: out of memory. */
+bool audit_begin(struct request *req);
 
 /* The gate is asked about a resource that the request wants to change. NULL is fine. */
 void audit_note(struct audit *audit, enum authorise_operation operation,
@@ -43,8 +47,8 @@ void audit_change(struct audit *audit, const char *format, ...)
 /* A slice for "%.*s". */
 #define AUDIT_TEXT(s) (int)(s).size, (s).size > 0 ? (const char *)(s).at : ""
 
-/* The answer is on its way; `peer` is the client's address. */
-void audit_trace(const struct request *req, const char *peer);
+/* The request ends. */
+void audit_trace(const struct request *req);
 
 /* Anyone can cause the next two at will, so a shard writes a limited number of them. */
 enum { AUDIT_LOGINS_MAX = 1000, AUDIT_REFUSALS_MAX = 100, AUDIT_LIMIT_MS = 10 * 1000 };

@@ -72,8 +72,10 @@ void dispatch(struct request *req)
     }
     if (is_served && (in = request_decode(req)) == NULL)
         return;
-    if ((handler->facts & AUDITED) != 0)
-        req->audit = arena_alloc(&req->arena, sizeof(*req->audit));
+    if ((handler->facts & AUDITED) != 0 && !audit_begin(req)) {
+        request_drop_no_memory(req);
+        return;
+    }
     if (handler->right == AUTHORISE_NONE || authorise_cluster(req, handler->right))
         handler->run(req, in);
     else

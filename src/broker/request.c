@@ -4,6 +4,7 @@
 
 #include "base/mem.h"
 #include "broker/ask.h"
+#include "broker/audit_priv.h"
 #include "broker/session_priv.h"
 #include "broker/shard_priv.h"
 #include "wire/codecs.h"
@@ -46,6 +47,8 @@ void request_free(struct request *req)
     struct arena arena;
     struct buf answer;
 
+    if (req->audit != NULL)
+        audit_trace(req);
     list_remove(&req->node);
     ranges_release(req);
     shard->request_count--;

@@ -145,8 +145,6 @@ void shard_request_done(struct broker_shard *shard, const struct request *req, c
     meter_request(&shard->meter, req, ns);
     if (ns > shard->slow_ns && !req->is_patient)
         trace_slow(shard, req, peer, ns);
-    if (req->audit != NULL)
-        audit_trace(req, peer);
 }
 
 void shard_trace_refused(struct broker_shard *shard, const char *peer, const char *reason)

@@ -34,19 +34,32 @@ static enum err stored_find(const struct broker_shard *shard, const char *user,
     return e;
 }
 
+/*
+ * What the salts of unknown users are made from. All nodes must agree on it, across restarts, and
+ * strangers must not know it. The id of the cluster will not do: it may follow from the names of
+ * the voters. Ids of directories are random. They are no passwords, so a salt helps to guess none.
+ */
+static struct slice stand_in_key(const struct broker_shard *shard)
+{
+    for (size_t i = 0; i < meta_image_broker_count(shard->image); i++) {
+        const struct meta_broker *broker = meta_image_broker_at(shard->image, i);
+
+        if (broker->log_dir_count > 0)
+            return slice_of(broker->log_dirs[0].bytes, sizeof(broker->log_dirs[0].bytes));
+    }
+    return slice_of_text(controller_cluster_id(shard->broker->controller));
+}
+
 enum err broker_user_credential(const struct broker_shard *shard, const char *user,
                                 enum sasl_mechanism mechanism,
                                 struct sasl_credential *credential_out)
 {
-    /* The id of the cluster is the key: all nodes have it, and only those who logged in learn it.
-     */
-    const char *key = controller_cluster_id(shard->broker->controller);
     char name[SASL_USER_SIZE_MAX + 8];
     uint8_t seed[SASL_RANDOM_SIZE];
     enum err e;
 
     snprintf(name, sizeof(name), "%d:%s", (int)mechanism, user);
-    e = tls_hmac(TLS_SHA_256, slice_of_text(key), slice_of_text(name), seed);
+    e = tls_hmac(TLS_SHA_256, stand_in_key(shard), slice_of_text(name), seed);
     if (e != E_OK)
         return e;
     sasl_credential_init(credential_out, mechanism, seed);

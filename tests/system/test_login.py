@@ -120,6 +120,24 @@ def strangers_learn_nothing(lab):
     reasons = {(line["user"], line["reason"].split(",")[0]) for line in lab.audit("login_failed") if line["user"] in ("admin", "nobody")}
     require(reasons == {("admin", "wrong password"), ("nobody", "unknown user")}, f"the operator is told {reasons}")
 
+def salt_of_nobody(port):
+    with Client(port) as client:
+        client.scram("nobody", "x", "SCRAM-SHA-512")
+        return client.challenge["s"]
+
+def salts_are_secret(lab):
+    """A stranger who knows the id of a cluster cannot work out which salts are made up."""
+    salts = []
+    for _ in range(2):
+        port = port_free()
+        with Node(lab.program, port=port, settings={"listeners": f"SASL_PLAINTEXT://127.0.0.1:{port}", "sasl.first.users": FIRST,
+                                                    "cluster.id": "MkU3OEVBNTcwNTJENDM2Qk"}) as node:
+            salts.append(salt_of_nobody(port))
+            node.stop()
+            node.start()
+            require(salt_of_nobody(port) == salts[-1], "a restart changes the salt of an unknown user")
+    require(salts[0] != salts[1], "the salt follows from the id of the cluster")
+
 def old_bugs(lab):
     with Client(lab.port) as client:
         require(client.plain("bob", "pencil", acting="admin") == FAILED, "CVE-2017-12610: bob acts as admin")
@@ -233,6 +251,12 @@ def audit(lab):
     changes = [line["changes"] for line in lab.audit("admin_action") if line["principal"] == "User:admin"]
     for wanted in "remove password of ann,set password of ann", "add allow User:carl from * describe on cluster:kafka-cluster", "set retention.ms":
         require(wanted in changes, f"{wanted} is not among {changes}")
+    with lab.admin() as admin:      # the broker ends the connection at the frame behind it, before the answer
+        admin.send(wire.frame(message.encode("alter_user_scram_credentials", 0, {"upsertions": [login.upsertion("quiet", "x")]}))
+                   + struct.pack(">i", -1))
+        soon("a change without an answer", lambda: lab.attempt("PLAIN", "quiet", "x") == 0)
+    soon("a change without an answer is written down", lambda: any(
+        (line["principal"], line["changes"]) == ("User:admin", "set password of quiet") and line["peer"] for line in lab.audit("admin_action")))
     require({line["mechanism"] for line in lab.audit("login")} == {*MECHANISMS, "Basic"}, "logins")
     with open(lab.audit_file, encoding="utf-8") as file:
         everything = file.read() + lab.node.output(10 ** 6)
@@ -284,6 +308,8 @@ def between_nodes(lab, mechanism):
             with Client(node.port) as client:
                 return client.plain(user, "x") == 0
         cluster.wait_for("all know all users", lambda: all(is_known(n, f"u{i}") for n in cluster.nodes.values() for i in cluster.nodes))
+        if mechanism != "PLAIN":
+            cluster.wait_for("all make up the same salt", lambda: len({salt_of_nobody(n.port) for n in cluster.nodes.values()}) == 1)
         client = {"bootstrap.servers": cluster.bootstrap, "security.protocol": "sasl_plaintext", "sasl.mechanism": "PLAIN",
                   "sasl.username": "admin", "sasl.password": "secret", "acks": "all", "log_level": 0}
         require(delivered(client), "with all replicas")
@@ -306,6 +332,7 @@ def main():
                                    ("HTTP", http), ("gRPC", over_grpc), ("the audit log", audit), ("the gate", gate),
                                    ("a thousand strangers", thousand_strangers), ("a restart", restart)):
                 tap.run(name, function, lab)
+        tap.run("made-up salts are secret", salts_are_secret, lab)
         tap.run("settings that cannot work", wrong_settings, lab)
         for mechanism in "PLAIN", "SCRAM-SHA-512":
             tap.run(f"between nodes, by {mechanism}", between_nodes, lab, mechanism)
