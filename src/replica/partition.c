@@ -429,6 +429,8 @@ void partition_open_run(struct partition_opening *opening)
     opening->err = log_open(&open, &p->log, &opening->recovery, &opening->report);
     if (opening->err == E_OK)
         opening->err = own_log(p->log, &opening->open, &opening->report);
+    if (opening->err == E_OK && opening->open.is_replicated)
+        log_check_last_epoch(p->log); /* the others will cut their logs on its word */
 }
 
 /* Where what is there for certain ends. */

@@ -504,6 +504,12 @@ NODISCARD enum err log_drop_epochs(struct log *log);
 int32_t log_last_epoch(const struct log *log);
 
 /*
+ * That epoch comes from leader-epoch-checkpoint, which has no checksum. Compare it with the last
+ * batch, and correct the file if the batches speak against it.
+ */
+void log_check_last_epoch(struct log *log);
+
+/*
  * A replica copies a log that was compacted once, whatever its policy is now: offsets may jump.
  * Durable on return. Errors as above.
  */

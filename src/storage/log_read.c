@@ -470,3 +470,26 @@ void log_range_release(struct log_range *range)
     os_file_unref(range->file);
     *range = (struct log_range){0};
 }
+
+void log_check_last_epoch(struct log *log)
+{
+    uint8_t bytes[BATCH_HEADER_SIZE];
+    struct log_range range;
+    struct batch_header h;
+    size_t got = 0;
+    enum err e;
+
+    if (log_last_epoch(log) < 0 ||
+        log_read(log, log->end_offset - 1, log->end_offset, 1, &range) != E_OK)
+        return;
+    /* The read has not compared them if recovery checked this batch. */
+    e = range.size == 0 ? E_NOT_FOUND
+                        : os_file_read(range.file, range.pos, bytes, sizeof(bytes), &got);
+    log_range_release(&range);
+    if (e == E_OK)
+        e = batch_decode_header(slice_of(bytes, got), &h);
+    if (e == E_OK && h.leader_epoch != log_last_epoch(log))
+        e = log_doubt_epochs(log, &h);
+    (void)
+        e; /* the batch is wrong and the file stays; or the disk fails, as the next read will see */
+}

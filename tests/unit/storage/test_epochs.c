@@ -226,7 +226,35 @@ static void a_flipped_batch_is_damage(void **state)
     rig_close(&r);
 }
 
-TESTS(test_epochs, cmocka_unit_test(each_flipped_bit), cmocka_unit_test(each_length),
+/* Replicas compare their logs by it: one that claims too late an epoch makes the others cut theirs.
+ */
+static void the_last_epoch_is_that_of_the_last_batch(void **state)
+{
+    static const char *const texts[] = {RIGHT, "0\n4\n0 0\n1 4\n5 6\n11 7\n",
+                                        "0\n4\n0 0\n1 4\n5 6\n8 7\n",
+                                        "0\n5\n0 0\n1 4\n5 6\n9 7\n10 8\n"};
+
+    for (size_t i = 0; i < 2 * sizeof(texts) / sizeof(texts[0]); i++) {
+        struct rig r;
+
+        rig_open(&r);
+        fill(&r);
+        if (i % 2 == 0)
+            rig_crash(&r);
+        else
+            log_close(r.log);
+        dir_again(&r);
+        assert_int_equal(os_dir_replace_file(r.dir, EPOCHS, slice_of_text(texts[i / 2])), E_OK);
+        assert_int_equal(rig_open_log(&r), E_OK);
+        log_check_last_epoch(r.log);
+        assert_int_equal(log_last_epoch(r.log), 9);
+        assert_int_equal(rig_check_all(&r), BATCHES);
+        rig_close(&r);
+    }
+}
+
+TESTS(test_epochs, cmocka_unit_test(the_last_epoch_is_that_of_the_last_batch),
+      cmocka_unit_test(each_flipped_bit), cmocka_unit_test(each_length),
       cmocka_unit_test(senseless_files), cmocka_unit_test(a_lost_file_is_made_again),
       cmocka_unit_test(the_scrubber_marks_no_good_batch), cmocka_unit_test(verify_names_the_file),
       cmocka_unit_test(a_flipped_batch_is_damage));
