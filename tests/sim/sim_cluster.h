@@ -60,7 +60,9 @@ struct cluster_world {
     struct server servers[SERVERS];
     struct server *victim; /* the one whose disk is damaged, or gets old; NULL: none */
     struct sim_disk_image *image;
-    int64_t still_until_ns; /* no new faults: what was done needs all others to be there */
+    bool has_flipped_log;        /* never both: without its checkpoint a log may have gaps, */
+    bool has_flipped_checkpoint; /* and a flipped offset passes for one */
+    int64_t still_until_ns;      /* no new faults: what was done needs all others to be there */
     struct machine machines[CLIENTS_MAX + TXN_CLIENTS + SERVERS * (CHECK_TOPICS + 1)];
     int machine_count;
     size_t memory_peak;

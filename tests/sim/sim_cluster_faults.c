@@ -1,4 +1,5 @@
 #include <stdio.h>
+#include <string.h>
 
 #include "main/node.h"
 #include "sim_cluster.h"
@@ -147,6 +148,11 @@ static void small_file_flip(struct cluster_world *w)
     int64_t pos = size <= 0 ? 0 : (int64_t)rng_below(&w->beside, (uint64_t)size);
     uint8_t mask = (uint8_t)(1U << rng_below(&w->beside, 8));
 
+    if (strstr(path, "dlog.checkpoint") != NULL) {
+        if (w->has_flipped_log)
+            return;
+        w->has_flipped_checkpoint = true;
+    }
     if (sim_disk_flip(w->victim->node, path, pos, mask) && w->is_verbose)
         fprintf(stderr, "%d flip %s at %lld by %#x\n", (int)w->victim->id, path, (long long)pos,
                 mask);
@@ -179,8 +185,9 @@ static void disk_damage(struct cluster_world *w)
     size = sim_disk_size(node, path);
     if (size <= 0)
         return;
-    if (rng_chance(&w->rng, 1, 2))
-        sim_disk_flip(node, path, (int64_t)rng_below(&w->rng, (uint64_t)size), 4);
+    if (rng_chance(&w->rng, 1, 2) && !w->has_flipped_checkpoint)
+        w->has_flipped_log =
+            sim_disk_flip(node, path, (int64_t)rng_below(&w->rng, (uint64_t)size), 4);
     else
         sim_disk_cut(node, path, (int64_t)rng_below(&w->rng, (uint64_t)size));
 }
