@@ -132,7 +132,7 @@
  *
  * A slow writer makes a batch of each record, with 61 bytes of header. While it writes less than
  * 64 KB/s the flusher merges such batches (pack_bytes): in full segments, and in the last one once
- * that has 256 KiB and a quarter of the log. dlog_repair() then needs a copy made afterwards.
+ * that has 256 KiB and a quarter of the log.
  *
  * THREADS
  *
@@ -226,11 +226,13 @@
  *   descriptors           a root 2; a log up to 30 while it is used, none once it was not for
  *                         twice maintain_ms. All logs of an environment have half of what the
  *                         process may open (RLIMIT_NOFILE) when it is opened: those that were not
- *                         used lately close theirs for the others. A reader of a directory about
- * 12, one of them for inotify(7); without that it looks every 2 ms memory                a log
- * about 4 KB, up to twice batch_bytes once it is appended to, and up to 4 MiB while times are
- * looked for in it; a reader its buffer_bytes, more for a batch that is larger, and up to
- * cache_bytes for batches to which dlog_reader_seek() led it
+ *                         used lately close theirs for the others.
+ *                         A reader of a directory about 12. One is for inotify(7); without that it
+ *                         looks every 2 ms
+ *   memory                a log about 4 KB, up to twice batch_bytes once it is appended to, and up
+ *                         to 4 MiB while times are looked for in it; a reader its buffer_bytes,
+ *                         more for a batch that is larger, and up to cache_bytes for batches to
+ *                         which dlog_reader_seek() led it
  *
  * ERRORS
  *
@@ -895,7 +897,7 @@ struct dlog_repaired {
  * the directory of a copy of this log, such as a backup, which is only read. Everything taken is
  * checked, and a crash leaves damage or the right records. Runs on the calling thread and may take
  * long; appends and reads go on meanwhile, but wait while a range is written. `repaired_out` may be
- * NULL.
+ * NULL. A copy from before the log was packed serves if pack_bytes and compression are unchanged.
  *
  *   DLOG_E_NOT_FOUND    there is no log in `copy`
  *   DLOG_E_UNSUPPORTED  `copy` is in another format

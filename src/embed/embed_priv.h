@@ -288,6 +288,9 @@ void embed_retain_written(struct dlog *log, int64_t max_timestamp);
 /* Now and then: if the writer has been slow, packing becomes due. */
 void embed_pack_look(struct dlog *log, int64_t now_ms);
 
+/* How this log is packed, and from where on. */
+struct log_pack embed_pack_options(const struct dlog *log);
+
 /* For the flusher, when it is due: a short step, for which the lock is given back. */
 void embed_pack_step(struct dlog *log);
 

@@ -14,7 +14,6 @@ enum {
     FLUSH_MS = 1000,
     BATCH_BYTES = 64 * 1024,
     LINGER_MS = 5,
-    PACK_BYTES = 16 * 1024,
     PACK_BYTES_MAX = 1024 * 1024,
     RECORD_BYTES_MAX = 64 * 1024 * 1024,
     ASYNC_PENDING_MAX = 65536,
@@ -51,7 +50,7 @@ static const struct dlog_options OPTIONS_DEFAULT = {
     .retention_ms = -1,
     .retention_bytes = -1,
     .preallocate = true,
-    .pack_bytes = PACK_BYTES,
+    .pack_bytes = LOG_PACK_BYTES_DEFAULT,
 };
 
 static const struct dlog_env_options ENV_OPTIONS_DEFAULT = {

@@ -19,6 +19,14 @@ void embed_pack_look(struct dlog *log, int64_t now_ms)
     p->looked_bytes = bytes;
 }
 
+struct log_pack embed_pack_options(const struct dlog *log)
+{
+    return (struct log_pack){.offset = log->packer.place.offset,
+                             .batch_bytes = (size_t)log->options.pack_bytes,
+                             .codec = (int)log->options.compression,
+                             .level = log->options.compression_level};
+}
+
 /* A broker's log is left alone: its replicas must have the same batches. */
 static bool may_pack(const struct dlog *log)
 {
@@ -33,9 +41,7 @@ static enum err begin(struct dlog *log)
 
     if (!may_pack(log))
         return E_NOT_FOUND;
-    p->place.batch_bytes = (size_t)log->options.pack_bytes;
-    p->place.codec = (int)log->options.compression;
-    p->place.level = log->options.compression_level;
+    p->place = embed_pack_options(log);
     return log_pack_begin(log->engine, &p->place, os_wall_ms(log->env->os), &p->job);
 }
 

@@ -8,9 +8,12 @@ static enum err mend(struct dlog *log, struct log_copy *copy, struct dlog_repair
 {
     struct log_repair_source source = log_copy_source(copy);
     struct log_verify_range range;
+    struct log_pack pack = embed_pack_options(log);
     int64_t offset = 0;
     enum err e = E_OK;
 
+    if (pack.batch_bytes > 0)
+        source.pack = &pack;
     while (e == E_OK && log_find_damage(log->engine, offset, &range) == E_OK) {
         struct log_repaired repaired;
         struct report why = {{0}};

@@ -5,7 +5,7 @@ module_sources = files(
   'care/log_copy.c',
   'care/log_keys.c',
   'care/log_pack.c',
-  'care/log_pack_merge.c',
+  'care/log_packer.c',
   'care/log_repair.c',
   'care/log_scrub.c',
   'care/log_swap.c',

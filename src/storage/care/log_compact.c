@@ -170,14 +170,10 @@ static enum err plan_inputs(struct log_compact *job, size_t from, size_t write_e
 static enum err plan_pack(struct log_compact *job, const struct log_pack *pack)
 {
     size_t i = log_segment_index(job->log, pack->offset);
-    struct batch_options options = batch_options_init(0);
 
     if (i >= sealed_count(job->log))
         return E_NOT_FOUND;
-    options.codec = (enum codec_id)pack->codec;
-    options.level = pack->level;
-    options.size_max = pack->batch_bytes;
-    batch_builder_init(&job->packed, &options);
+    log_packer_init(&job->packer, pack);
     job->is_packing = true;
     job->options.pack = NULL;
     job->segment_bytes = SEGMENT_SIZE_MAX;
@@ -223,8 +219,7 @@ static void job_free(struct log_compact *job)
     vec_release(&job->inputs);
     vec_release(&job->producers);
     vec_release(&job->kept);
-    vec_release(&job->headers);
-    batch_builder_release(&job->packed);
+    log_packer_release(&job->packer);
     vec_release(&job->outputs);
     buf_release(&job->batch);
     buf_release(&job->unpack);
@@ -250,7 +245,6 @@ static struct log_compact *job_new(struct log *log, const struct log_compact_opt
     vec_init(&job->inputs, sizeof(struct log_compact_input), LOG_SEGMENTS_MAX);
     vec_init(&job->producers, sizeof(struct log_compact_producer), PRODUCER_COUNT_MAX);
     vec_init(&job->kept, sizeof(struct batch_kept), RECORDS_MAX);
-    vec_init(&job->headers, sizeof(struct record_header), RECORDS_MAX);
     vec_init(&job->outputs, sizeof(struct log_compact_output), OUTPUTS_MAX);
     buf_init(&job->batch, LOG_COMPACT_BATCH_MAX);
     buf_init(&job->unpack, UNPACK_BYTES_MAX);

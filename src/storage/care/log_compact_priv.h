@@ -4,11 +4,10 @@
 
 #include "base/buf.h"
 #include "base/vec.h"
-#include "record/builder.h"
 #include "segment/segment_scan.h"
 #include "storage/care/log_compact.h"
 #include "storage/care/log_keys.h"
-#include "storage/care/log_pack.h"
+#include "storage/care/log_packer.h"
 #include "storage/care/log_txns.h"
 #include "storage/log_priv.h"
 
@@ -99,8 +98,7 @@ struct log_compact {
     struct vec outputs; /* of log_compact_output; the last is being written while has_output */
     bool has_output;
     bool is_packing;
-    struct batch_builder packed; /* records of small batches, not in the output yet */
-    struct vec headers;          /* of record_header: of one of them */
+    struct log_packer packer;
     struct log_compact_result result;
 };
 
@@ -131,19 +129,6 @@ NODISCARD enum err log_compact_write_begin(struct log_compact *job);
 
 /* All inputs are written: make the last output durable, and the names of all. */
 NODISCARD enum err log_compact_write_end(struct log_compact *job);
-
-/* ---- log_pack_merge.c ---- */
-
-/* May the batch be merged with its neighbours, and is it small enough for that to pay? */
-bool log_pack_is_mergeable(const struct batch_header *h);
-
-/*
- * Add the records of job->batch to job->packed.
- *
- *   E_AGAIN  they do not continue what is there, or do not fit: nothing changed
- *   E_CORRUPT, E_TOO_BIG, E_NOMEM
- */
-NODISCARD enum err log_pack_merge(struct log_compact *job, const struct batch_header *h);
 
 /* ---- log_swap.c ---- */
 

@@ -5,6 +5,7 @@
 #include "os/file.h"
 #include "record/rebuild.h"
 #include "record/record.h"
+#include "segment/frame.h"
 #include "segment/time_index.h"
 #include "storage/log_swapped_priv.h"
 
@@ -352,29 +353,23 @@ static enum err put_rebuilt(struct log_compact *job, const struct batch_header *
     return put(job, buf_slice(&job->rebuilt));
 }
 
-static enum err put_packed(struct log_compact *job)
+/* Give the packer job->batch, or the end if `h` is NULL, and put what it has completed. */
+static enum err put_packed(struct log_compact *job, const struct batch_header *h)
 {
+    struct batch_view batch;
+    struct frame_iter it;
     enum err e;
 
-    if (job->packed.record_count == 0)
-        return E_OK;
     buf_clear(&job->rebuilt);
-    e = batch_builder_finish(&job->packed, &job->rebuilt);
-    current(job)->is_changed = true;
-    return e == E_OK ? put(job, buf_slice(&job->rebuilt)) : e;
-}
-
-/* The batch joins those before it, or begins the next large one, or stays as it is. */
-static enum err pack_batch(struct log_compact *job, const struct batch_header *h)
-{
-    enum err e = log_pack_merge(job, h);
-
-    if (e != E_AGAIN)
+    e = h == NULL ? log_packer_flush(&job->packer, &job->rebuilt)
+                  : log_packer_add(&job->packer, h, buf_slice(&job->batch), &job->rebuilt);
+    if (e != E_OK || job->rebuilt.size == 0)
         return e;
-    e = put_packed(job);
-    if (e == E_OK)
-        e = log_pack_merge(job, h);
-    return e == E_AGAIN ? put(job, buf_slice(&job->batch)) : e;
+    current(job)->is_changed = true;
+    it = frame_iter_init(LOG_FORMAT_BATCH, buf_slice(&job->rebuilt), 0);
+    while (e == E_OK && frame_iter_next(&it, &batch))
+        e = put(job, batch.bytes);
+    return e == E_OK ? frame_iter_done(&it) : e;
 }
 
 enum err log_compact_write_batch(struct log_compact *job, const struct batch_header *h)
@@ -393,7 +388,7 @@ enum err log_compact_write_batch(struct log_compact *job, const struct batch_hea
         return e;
     job->result.records_before += h->record_count;
     if (job->is_packing)
-        return pack_batch(job, h);
+        return put_packed(job, h);
     if (!job->options.has_keys && !is_recoded)
         return put(job, buf_slice(&job->batch));
     if (job->options.has_keys)
@@ -421,7 +416,7 @@ enum err log_compact_write_batch(struct log_compact *job, const struct batch_hea
 
 enum err log_compact_write_end(struct log_compact *job)
 {
-    enum err e = put_packed(job);
+    enum err e = job->is_packing ? put_packed(job, NULL) : E_OK;
 
     if (e == E_OK && job->has_output)
         e = close_output(job);

@@ -1,5 +1,7 @@
 #include "storage/care/log_copy.h"
 
+#include "storage/care/log_pack.h"
+
 enum { PIECE_BYTES = 4 << 20 };
 
 void log_copy_init(struct log_copy *c, const struct log_view *view)
@@ -53,5 +55,7 @@ static enum err copy_read(void *ctx, int64_t offset, int64_t end, struct buf *ou
 
 struct log_repair_source log_copy_source(struct log_copy *copy)
 {
-    return (struct log_repair_source){.read = copy_read, .ctx = copy};
+    static const struct log_pack BY_DEFAULT = {.batch_bytes = LOG_PACK_BYTES_DEFAULT, .codec = -1};
+
+    return (struct log_repair_source){.read = copy_read, .ctx = copy, .pack = &BY_DEFAULT};
 }

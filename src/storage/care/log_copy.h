@@ -22,5 +22,5 @@ struct log_copy {
 void log_copy_init(struct log_copy *copy, const struct log_view *view);
 void log_copy_release(struct log_copy *copy);
 
-/* Asked for rising offsets it walks over the copy once. */
+/* Asked for rising offsets it walks over the copy once. `pack` is libdlog's default. */
 struct log_repair_source log_copy_source(struct log_copy *copy);

@@ -38,9 +38,9 @@ static enum err is_loose(struct log *log, struct segment *s, bool *is_loose_out)
         e = segment_scan_peek(&scan, pos, s->base_offset, &h);
         if (e != E_OK)
             return segment_scan_is_wrong(e) ? E_OK : e;
-        if (follows_small && log_pack_is_mergeable(&h))
+        if (follows_small && log_packer_can_merge(&h))
             saved += BATCH_HEADER_SIZE;
-        follows_small = log_pack_is_mergeable(&h);
+        follows_small = log_packer_can_merge(&h);
     }
     *is_loose_out = saved >= pos / SAVING_SHARE;
     return E_OK;

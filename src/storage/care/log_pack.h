@@ -18,12 +18,12 @@ struct log_compact;
  *
  * Not for replicated logs: replicas must have the same batches.
  */
-enum { LOG_PACK_BYTES_MIN = 4096 };
+enum { LOG_PACK_BYTES_MIN = 4096, LOG_PACK_BYTES_DEFAULT = 16 * 1024 };
 
 struct log_pack {
     int64_t offset;     /* segments that begin below it were looked at; start with 0 */
     size_t batch_bytes; /* of a merged batch before compression; LOG_PACK_BYTES_MIN or more */
-    int codec;          /* enum codec_id of merged batches */
+    int codec;          /* enum codec_id of merged batches; -1: that of the first one merged */
     int level;
 };
 

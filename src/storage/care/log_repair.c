@@ -5,6 +5,7 @@
 #include "os/file.h"
 #include "segment/frame.h"
 #include "segment/offset_index.h"
+#include "storage/care/log_packer.h"
 #include "storage/log_checkpoint_priv.h"
 #include "storage/log_read_priv.h"
 #include "storage/log_use_priv.h"
@@ -17,6 +18,9 @@
  *
  * While the segment is written the mark stands, durable: a crash leaves damage that is marked.
  * The file has a name that the next open removes.
+ *
+ * A copy from before the log was packed has the same records in more bytes. Its batches are then
+ * packed on their way to the file.
  */
 enum { PIECE_BYTES_MAX = 1 << 30, COPY_BYTES = 256 * 1024 };
 
@@ -28,6 +32,7 @@ struct repair {
     struct segment_damage range;
     const struct log_repair_source *source;
     struct report *report;
+    struct log_packer *packer; /* NULL: batches are staged as they are */
     struct os_file *stage;
     char stage_name[SEGMENT_NAME_SIZE];
     int64_t staged_bytes;
@@ -79,33 +84,45 @@ static enum err check_batch(struct repair *r, const struct batch_view *b)
     return E_OK;
 }
 
-/* Check the batches in `bytes` and put them behind those that were staged. */
-static enum err stage_piece(struct repair *r, const struct buf *bytes)
+static enum err write_stage(struct repair *r, const struct buf *bytes)
 {
-    struct frame_iter it = frame_iter_init(r->log->format, buf_slice(bytes), r->next_offset);
-    struct batch_view b;
-    enum err e = E_OK;
+    enum err e = os_file_write(r->stage, r->staged_bytes, bytes->at, bytes->size);
 
-    while (e == E_OK && frame_iter_next(&it, &b)) {
-        e = check_batch(r, &b);
-        r->next_offset = batch_next_offset(&b.header);
-        r->epoch = b.header.leader_epoch;
-    }
-    if (e == E_OK)
-        e = frame_iter_done(&it);
-    if (e == E_OK)
-        e = os_file_write(r->stage, r->staged_bytes, bytes->at, bytes->size);
     if (e == E_OK)
         r->staged_bytes += (int64_t)bytes->size;
     return e;
 }
 
-static enum err stage_all(struct repair *r)
+/* Check the batches in `bytes` and put them behind those that were staged. */
+static enum err stage_piece(struct repair *r, const struct buf *bytes, struct buf *packed)
 {
-    struct buf piece;
+    struct frame_iter it = frame_iter_init(r->log->format, buf_slice(bytes), r->next_offset);
+    struct batch_view b;
     enum err e = E_OK;
 
+    buf_clear(packed);
+    while (e == E_OK && frame_iter_next(&it, &b)) {
+        e = check_batch(r, &b);
+        if (e == E_OK && r->packer != NULL)
+            e = log_packer_add(r->packer, &b.header, b.bytes, packed);
+        r->next_offset = batch_next_offset(&b.header);
+        r->epoch = b.header.leader_epoch;
+    }
+    if (e == E_OK)
+        e = frame_iter_done(&it);
+    return e == E_OK ? write_stage(r, r->packer == NULL ? bytes : packed) : e;
+}
+
+static enum err stage_all(struct repair *r)
+{
+    struct buf piece, packed;
+    enum err e = os_file_truncate(r->stage, 0);
+
+    r->staged_bytes = 0;
+    r->next_offset = r->range.offset;
+    r->epoch = -1;
     buf_init(&piece, PIECE_BYTES_MAX);
+    buf_init(&packed, PIECE_BYTES_MAX);
     while (e == E_OK && r->next_offset < r->range.offset_end) {
         buf_clear(&piece);
         e = r->source->read(r->source->ctx, r->next_offset, r->range.offset_end, &piece);
@@ -115,8 +132,15 @@ static enum err stage_all(struct repair *r)
         if (e == E_OK && piece.size == 0 && r->log->has_gaps)
             break;
         if (e == E_OK)
-            e = piece.size > 0 ? stage_piece(r, &piece) : E_NOT_FOUND;
+            e = piece.size > 0 ? stage_piece(r, &piece, &packed) : E_NOT_FOUND;
     }
+    if (e == E_OK && r->packer != NULL) {
+        buf_clear(&packed);
+        e = log_packer_flush(r->packer, &packed);
+        if (e == E_OK)
+            e = write_stage(r, &packed);
+    }
+    buf_release(&packed);
     buf_release(&piece);
     return e;
 }
@@ -148,6 +172,29 @@ static enum err check_fit(struct repair *r)
         return E_TOO_BIG;
     }
     return E_OK;
+}
+
+/* The staged batches are too large. Could packing be why? A broker's log is never packed. */
+static bool may_be_packed(const struct repair *r)
+{
+    return r->source->pack != NULL && r->log->format == LOG_FORMAT_BATCH &&
+           uuid_is_zero(log_topic_id(r->log)) && r->staged_bytes > r->range.end - r->range.pos &&
+           !is_at_end(r);
+}
+
+static enum err stage(struct repair *r)
+{
+    struct log_packer packer;
+    enum err e = stage_all(r);
+
+    if (e == E_OK && may_be_packed(r)) {
+        log_packer_init(&packer, r->source->pack);
+        r->packer = &packer;
+        e = stage_all(r);
+        r->packer = NULL;
+        log_packer_release(&packer);
+    }
+    return e == E_OK ? check_fit(r) : e;
 }
 
 static enum err copy_staged(struct repair *r)
@@ -230,11 +277,7 @@ static enum err run(struct repair *r)
     if (e == E_OK)
         e = os_file_open(r->dir, r->stage_name, OS_FILE_CREATE, &r->stage);
     if (e == E_OK)
-        e = os_file_truncate(r->stage, 0);
-    if (e == E_OK)
-        e = stage_all(r);
-    if (e == E_OK)
-        e = check_fit(r);
+        e = stage(r);
     if (e == E_OK) /* the log may have closed it meanwhile */
         e = log_use_segment(r->log, r->segment);
     if (e == E_OK)
@@ -245,7 +288,7 @@ static enum err run(struct repair *r)
 enum err log_repair(struct log *log, int64_t offset, const struct log_repair_source *source,
                     struct log_repaired *result_out, struct report *report)
 {
-    struct repair r = {.log = log, .source = source, .report = report, .epoch = -1};
+    struct repair r = {.log = log, .source = source, .report = report};
     enum err e = find_damage(&r, offset);
 
     if (e != E_OK)
@@ -256,7 +299,6 @@ enum err log_repair(struct log *log, int64_t offset, const struct log_repair_sou
         report_set(report, "its segments are being compacted");
         return E_AGAIN;
     }
-    r.next_offset = r.range.offset;
     segment_name(r.segment->base_offset, ".log.repair.tmp", r.stage_name);
     e = log_dir_open(log, &r.dir);
     if (e != E_OK)

@@ -9,6 +9,7 @@
 #include "storage/care/log_verify.h"
 
 struct log;
+struct log_pack;
 
 /*
  * Repair: put good batches in the place of damage. They come from who calls, who has another copy
@@ -26,6 +27,9 @@ struct log_repair_source {
      */
     enum err (*read)(void *ctx, int64_t offset, int64_t end, struct buf *out);
     void *ctx;
+
+    /* NULL, or how the log may have been packed since the copy was made: see log_pack.h. */
+    const struct log_pack *pack;
 };
 
 struct log_repaired {

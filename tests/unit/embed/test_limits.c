@@ -1,4 +1,5 @@
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "rig.h"
 #include "unit.h"
@@ -119,6 +120,15 @@ static void check_singles(struct rig *r)
     assert_int_equal(verified.damaged_ranges + verified.wrong_files, 0);
 }
 
+static void reopen_eager(struct rig *r)
+{
+    assert_int_equal(dlog_close(r->log), DLOG_OK);
+    assert_int_equal(dlog_env_close(r->env), DLOG_OK);
+    r->env_options.maintain_ms = 10;
+    assert_int_equal(dlog_env_open(r->path, &r->env_options, &r->env), DLOG_OK);
+    open_log(r);
+}
+
 static void small_batches_are_packed(void **state)
 {
     struct rig r;
@@ -127,13 +137,8 @@ static void small_batches_are_packed(void **state)
     open_log(&r);
     append_singly(&r);
     assert_true(rig_stats(&r).size_bytes >= 76 * SLOW_COUNT);
-    assert_int_equal(dlog_close(r.log), DLOG_OK);
-    assert_int_equal(dlog_env_close(r.env), DLOG_OK);
-    r.env_options.maintain_ms = 10;
-    assert_int_equal(dlog_env_open(r.path, &r.env_options, &r.env), DLOG_OK);
-
     r.options.pack_bytes = 0;
-    open_log(&r);
+    reopen_eager(&r);
     rig_sleep_ms(50);
     assert_true(rig_stats(&r).size_bytes >= 76 * SLOW_COUNT);
     r.options.pack_bytes = 16 * KIB;
@@ -143,6 +148,42 @@ static void small_batches_are_packed(void **state)
     rig_reopen(&r);
     check_singles(&r);
     rig_close(&r);
+}
+
+static void repair_packed(enum dlog_compression compression, int64_t pack_bytes)
+{
+    struct dlog_repaired repaired = {.size = sizeof(repaired)};
+    char copy[300], command[700];
+    int64_t size;
+    struct rig r;
+
+    rig_init(&r);
+    r.options.compression = compression;
+    r.options.pack_bytes = 0;
+    open_log(&r);
+    append_singly(&r);
+    snprintf(copy, sizeof(copy), "%s/copy", r.path);
+    snprintf(command, sizeof(command), "cp -r %s %s", r.dir, copy);
+    assert_int_equal(system(command), 0);
+    r.options.pack_bytes = pack_bytes;
+    reopen_eager(&r);
+    RIG_AWAIT((size = rig_stats(&r).size_bytes) < 20 * SLOW_COUNT);
+    rig_flip(&r, "00000000000000000000.log", 100);
+    rig_flip(&r, "00000000000000000000.log", (long)size / 2);
+    rig_flip(&r, "00000000000000000000.log", (long)size - 1);
+    assert_int_equal(dlog_repair(r.log, copy, &repaired), DLOG_OK);
+    assert_int_equal(repaired.left_ranges, 0);
+    assert_true(repaired.repaired_ranges >= 2);
+    check_singles(&r);
+    rig_reopen(&r);
+    check_singles(&r);
+    rig_close(&r);
+}
+
+static void a_copy_from_before_the_packing_repairs(void **state)
+{
+    repair_packed(DLOG_COMPRESSION_NONE, 16 * KIB);
+    repair_packed(DLOG_COMPRESSION_LZ4, 4 * KIB);
 }
 
 /* Wherever they meet it. */
@@ -194,5 +235,6 @@ TESTS(test_limits, cmocka_unit_test(retention_bytes_alone_keeps_the_size),
       cmocka_unit_test(seconds_are_not_taken_for_1970),
       cmocka_unit_test(nanoseconds_do_not_stop_retention),
       cmocka_unit_test(small_batches_are_packed),
+      cmocka_unit_test(a_copy_from_before_the_packing_repairs),
       cmocka_unit_test(packing_gives_way_to_other_calls),
       cmocka_unit_test(an_environment_closed_too_early_unlocks_after_its_log));
