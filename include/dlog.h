@@ -132,7 +132,8 @@
  *
  * A slow writer makes a batch of each record, with 61 bytes of header. While it writes less than
  * 64 KB/s the flusher merges such batches (pack_bytes): in full segments, and in the last one once
- * that has 256 KiB and a quarter of the log.
+ * that has 256 KiB and a quarter of the log. After a run that wrote at most 128 KiB, dlog_close()
+ * does the same. Damage costs a whole merged batch, until dlog_repair() restores it.
  *
  * THREADS
  *

@@ -294,6 +294,9 @@ struct log_pack embed_pack_options(const struct dlog *log);
 /* For the flusher, when it is due: a short step, for which the lock is given back. */
 void embed_pack_step(struct dlog *log);
 
+/* For dlog_close(), once all is durable and the flusher has left: pack after a brief use. */
+void embed_pack_closed(struct dlog *log);
+
 /* Give up what is being packed. May give the lock back while it waits for a step to end. */
 void embed_pack_stop(struct dlog *log);
 

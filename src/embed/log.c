@@ -312,6 +312,8 @@ int dlog_close(struct dlog *log)
     embed_forget(log);
 
     os_mutex_lock(&log->lock); /* readers may be looking at the engine */
+    if (e == E_OK)
+        embed_pack_closed(log);
     embed_trace(env, DLOG_LEVEL_INFO, "log %s: closed", log->name);
     engine = log->engine;
     log_release(log);

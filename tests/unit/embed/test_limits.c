@@ -82,11 +82,11 @@ static void nanoseconds_do_not_stop_retention(void **state)
 }
 
 /* Each record is a batch, as a slow writer makes them. Every tenth has a key and a header. */
-static void append_singly(struct rig *r)
+static void append_range(struct rig *r, int64_t from, int64_t end)
 {
     const struct dlog_header header = {.key = "h", .key_size = 1};
 
-    for (int64_t i = 0; i < SLOW_COUNT; i++) {
+    for (int64_t i = from; i < end; i++) {
         struct dlog_record record = {.timestamp_ms = RIG_NOW + i, .value = &i, .value_size = 8};
 
         if (i % 10 == 0) {
@@ -98,6 +98,11 @@ static void append_singly(struct rig *r)
         assert_int_equal(dlog_append(r->log, &record, NULL), DLOG_OK);
         assert_int_equal(dlog_flush(r->log), DLOG_OK);
     }
+}
+
+static void append_singly(struct rig *r)
+{
+    append_range(r, 0, SLOW_COUNT);
 }
 
 static void check_singles(struct rig *r)
@@ -146,6 +151,23 @@ static void small_batches_are_packed(void **state)
     RIG_AWAIT(rig_stats(&r).size_bytes < 18 * SLOW_COUNT);
     check_singles(&r);
     rig_reopen(&r);
+    check_singles(&r);
+    rig_close(&r);
+}
+
+/* No run lasts until the flusher looks. */
+static void brief_runs_pack_when_they_close(void **state)
+{
+    enum { RUN_COUNT = 1250 };
+    struct rig r;
+
+    rig_init(&r);
+    open_log(&r);
+    for (int64_t from = 0; from < SLOW_COUNT; from += RUN_COUNT) {
+        append_range(&r, from, from + RUN_COUNT);
+        rig_reopen(&r);
+    }
+    assert_true(rig_stats(&r).size_bytes < 18 * (SLOW_COUNT - RUN_COUNT) + 78 * RUN_COUNT);
     check_singles(&r);
     rig_close(&r);
 }
@@ -234,7 +256,7 @@ static void an_environment_closed_too_early_unlocks_after_its_log(void **state)
 TESTS(test_limits, cmocka_unit_test(retention_bytes_alone_keeps_the_size),
       cmocka_unit_test(seconds_are_not_taken_for_1970),
       cmocka_unit_test(nanoseconds_do_not_stop_retention),
-      cmocka_unit_test(small_batches_are_packed),
+      cmocka_unit_test(small_batches_are_packed), cmocka_unit_test(brief_runs_pack_when_they_close),
       cmocka_unit_test(a_copy_from_before_the_packing_repairs),
       cmocka_unit_test(packing_gives_way_to_other_calls),
       cmocka_unit_test(an_environment_closed_too_early_unlocks_after_its_log));
