@@ -234,27 +234,43 @@ enum err cli_link_error(int16_t code, struct slice message, const char *what, st
 
 /* ---- opening ---- */
 
-/* A broker that does not know our version answers with the ones it knows, in version 0. */
-static enum err versions_ask(struct cli_link *link, struct report *report)
+/* E_UNSUPPORTED: the broker does not know this version of ApiVersions. */
+static enum err versions_call(struct cli_link *link, int16_t version,
+                              struct wire_api_versions_response *out, struct report *report)
 {
     struct wire_api_versions_request in;
-    struct wire_api_versions_response out;
-    struct reader r;
+    struct reader r = {0}, head;
     enum err e;
 
-    for (int i = 0; i < APIS_MAX; i++)
-        link->versions[i].max = -1;
     wire_api_versions_request_init(&in);
     in.client_software_name = slice_of_text("dlog");
     in.client_software_version = slice_of_text(DLOG_VERSION);
-    begin(link, WIRE_API_VERSIONS_KEY, API_VERSIONS_VERSION);
-    wire_api_versions_request_encode(&link->writer, API_VERSIONS_VERSION, &in);
+    begin(link, WIRE_API_VERSIONS_KEY, version);
+    wire_api_versions_request_encode(&link->writer, version, &in);
     e = cli_link_finish(link, &r, report);
     if (e != E_OK)
         return e;
-    if (wire_api_versions_response_decode(&r, API_VERSIONS_VERSION, &link->arena, &out) != E_OK ||
-        out.error_code != WIRE_ERROR_NONE)
+    head = r; /* the error code comes first in every version */
+    if (reader_i16(&head) == WIRE_ERROR_UNSUPPORTED_VERSION && version > 0)
+        return E_UNSUPPORTED;
+    if (wire_api_versions_response_decode(&r, version, &link->arena, out) != E_OK ||
+        out->error_code != WIRE_ERROR_NONE)
         return cli_link_broken(link, report);
+    return E_OK;
+}
+
+/* Brokers before Kafka 2.4 do not know our version, but every broker knows version 0. */
+static enum err versions_ask(struct cli_link *link, struct report *report)
+{
+    struct wire_api_versions_response out = {0};
+    enum err e = versions_call(link, API_VERSIONS_VERSION, &out, report);
+
+    if (e == E_UNSUPPORTED)
+        e = versions_call(link, 0, &out, report);
+    if (e != E_OK)
+        return e;
+    for (int i = 0; i < APIS_MAX; i++)
+        link->versions[i].max = -1;
     for (int32_t i = 0; i < out.api_keys_count; i++) {
         int16_t key = out.api_keys[i].api_key;
 
