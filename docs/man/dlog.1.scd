@@ -42,6 +42,7 @@ For a name that does not exist, *dlog* suggests a similar one.
 	Set a property of librdkafka; may repeat. It wins over the profile, and over what *dlog* sets.
 	Every command obeys *security.protocol*, *sasl.mechanism* (SCRAM-SHA-512, the default, SCRAM-SHA-256
 	or PLAIN), *sasl.username*, *sasl.password*, and the *ssl.* properties that name a CA, a certificate or a key.
+	Other logins, such as GSSAPI, work only in *produce*, *consume* and *bench*, which run on librdkafka.
 
 *-v, --verbose*
 	Say more on standard error: a summary, connection errors, librdkafka's log.

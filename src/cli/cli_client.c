@@ -2,7 +2,6 @@
 
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
 #include "base/mem.h"
 #include "cli/cli.h"
@@ -50,15 +49,11 @@ const char *cli_client_error_text(rd_kafka_resp_err_t code)
     if (text != NULL)
         return text;
     switch ((int)code) {
-    case RD_KAFKA_RESP_ERR_TOPIC_ALREADY_EXISTS:
-        return "it exists already (--if-not-exists accepts that)";
     case RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART:
     case RD_KAFKA_RESP_ERR__UNKNOWN_TOPIC:
         return "it does not exist; `dlog topic list` shows what there is";
     case RD_KAFKA_RESP_ERR__UNKNOWN_PARTITION:
         return "there is no such partition";
-    case RD_KAFKA_RESP_ERR_INVALID_REPLICATION_FACTOR:
-        return "the replication factor does not suit the number of brokers";
     case RD_KAFKA_RESP_ERR_MSG_SIZE_TOO_LARGE:
         return "larger than the topic's max.message.bytes";
     case RD_KAFKA_RESP_ERR__MSG_TIMED_OUT:
@@ -74,14 +69,6 @@ const char *cli_client_error_text(rd_kafka_resp_err_t code)
             return text + 8;
         return strncmp(text, "Local: ", 7) == 0 ? text + 7 : text;
     }
-}
-
-static int64_t now_ms(void)
-{
-    struct timespec now;
-
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
 }
 
 static void on_error(rd_kafka_t *handle, int code, const char *text, void *opaque)
@@ -154,6 +141,16 @@ static enum err conf_fill(struct cli_client *client, rd_kafka_conf_t *conf, stru
     rd_kafka_conf_set_log_cb(conf, on_log);
     if (options->on_delivery != NULL)
         rd_kafka_conf_set_dr_msg_cb(conf, on_delivery);
+    return e;
+}
+
+enum err cli_client_check_properties(const struct cli *cli, struct report *report)
+{
+    struct cli_client client = {.cli = cli};
+    rd_kafka_conf_t *conf = rd_kafka_conf_new();
+    enum err e = conf_fill(&client, conf, report);
+
+    rd_kafka_conf_destroy(conf);
     return e;
 }
 
@@ -270,13 +267,12 @@ static enum err topic_check(const struct rd_kafka_metadata *metadata, const char
 }
 
 /* One question, answered or not within TRY_MS. */
-static rd_kafka_resp_err_t ask(struct cli_client *client, struct cli_metadata_query query,
-                               rd_kafka_topic_t *topic,
+static rd_kafka_resp_err_t ask(struct cli_client *client, rd_kafka_topic_t *topic,
                                const struct rd_kafka_metadata **metadata_out)
 {
     rd_kafka_resp_err_t code;
 
-    code = rd_kafka_metadata(client->handle, query.all, topic, metadata_out, TRY_MS);
+    code = rd_kafka_metadata(client->handle, false, topic, metadata_out, TRY_MS);
     rd_kafka_poll(client->handle, 0);
     if (code == RD_KAFKA_RESP_ERR_NO_ERROR) {
         client->contacted = true;
@@ -285,21 +281,20 @@ static rd_kafka_resp_err_t ask(struct cli_client *client, struct cli_metadata_qu
     return code;
 }
 
-static enum err ask_until_done(struct cli_client *client, struct cli_metadata_query query,
-                               rd_kafka_topic_t *topic,
+static enum err ask_until_done(struct cli_client *client, const char *name, rd_kafka_topic_t *topic,
                                const struct rd_kafka_metadata **metadata_out, struct report *report)
 {
-    int64_t began_ms = now_ms();
+    int64_t began_ms = cli_now_ms();
 
     for (;;) {
         const struct rd_kafka_metadata *metadata;
-        rd_kafka_resp_err_t code = ask(client, query, topic, &metadata);
-        int64_t waited_ms = now_ms() - began_ms;
+        rd_kafka_resp_err_t code = ask(client, topic, &metadata);
+        int64_t waited_ms = cli_now_ms() - began_ms;
         enum err e = E_OK;
 
         if (code == RD_KAFKA_RESP_ERR_NO_ERROR) {
-            if (query.topic != NULL)
-                e = topic_check(metadata, query.topic, report);
+            if (name != NULL)
+                e = topic_check(metadata, name, report);
             if (e == E_OK) {
                 *metadata_out = metadata;
                 return E_OK;
@@ -308,7 +303,7 @@ static enum err ask_until_done(struct cli_client *client, struct cli_metadata_qu
             if (e != E_NOT_FOUND || client->options.role != CLI_PRODUCER ||
                 waited_ms > TOPIC_MS_MAX) {
                 if (e == E_NOT_FOUND)
-                    cli_nearest_topic(client->cli, slice_of_text(query.topic), report);
+                    cli_nearest_topic(client->cli, slice_of_text(name), report);
                 return e;
             }
             rd_kafka_poll(client->handle, TRY_MS / 4);
@@ -330,17 +325,14 @@ static enum err check_brokers(struct cli_client *client, const struct rd_kafka_m
                               struct report *report)
 {
     const struct rd_kafka_metadata_broker *first = metadata->brokers;
-    int64_t began_ms = now_ms();
+    int64_t began_ms = cli_now_ms();
 
     while (!client->led && metadata->broker_cnt > 0) {
         for (int i = 0; i < metadata->broker_cnt && !client->led; i++)
             client->led = cli_link_reaches(slice_of_text(metadata->brokers[i].host),
                                            metadata->brokers[i].port);
-        if (!client->led && now_ms() - began_ms > DOWN_MS) {
-            report_set(report,
-                       "%s answers, but tells clients to connect to %s:%d, where this machine "
-                       "reaches nobody: see advertised.listeners of the broker",
-                       client->cli->broker, first->host, first->port);
+        if (!client->led && cli_now_ms() - began_ms > DOWN_MS) {
+            cli_link_misled(client->cli, slice_of_text(first->host), first->port, report);
             return E_TIMEOUT;
         }
         if (!client->led)
@@ -349,22 +341,22 @@ static enum err check_brokers(struct cli_client *client, const struct rd_kafka_m
     return E_OK;
 }
 
-enum err cli_client_metadata(struct cli_client *client, struct cli_metadata_query query,
+enum err cli_client_metadata(struct cli_client *client, const char *name,
                              const struct rd_kafka_metadata **metadata_out, struct report *report)
 {
     const struct rd_kafka_metadata *metadata = NULL;
     rd_kafka_topic_t *topic = NULL;
     enum err e;
 
-    if (query.topic != NULL) {
-        topic = rd_kafka_topic_new(client->handle, query.topic, NULL);
+    if (name != NULL) {
+        topic = rd_kafka_topic_new(client->handle, name, NULL);
         if (topic == NULL) {
-            report_set(report, "topic '%s': not a topic name", query.topic);
+            report_set(report, "topic '%s': not a topic name", name);
             return E_IO;
         }
     }
-    e = ask_until_done(client, query, topic, &metadata, report);
-    if (e == E_OK && !query.all)
+    e = ask_until_done(client, name, topic, &metadata, report);
+    if (e == E_OK)
         e = check_brokers(client, metadata, report);
     if (e == E_OK)
         *metadata_out = metadata;

@@ -47,6 +47,9 @@ struct cli_client_options {
 NODISCARD enum err cli_client_open(const struct cli *cli, const struct cli_client_options *options,
                                    struct cli_client **client_out, struct report *report);
 
+/* Does librdkafka know all properties of the profile and of -X? E_INVAL as above. */
+NODISCARD enum err cli_client_check_properties(const struct cli *cli, struct report *report);
+
 /* What is still queued is dropped. */
 void cli_client_close(struct cli_client *client);
 
@@ -60,18 +63,14 @@ bool cli_client_is_down(const struct cli_client *client);
 void cli_client_is_up(struct cli_client *client);
 
 /*
- * Brokers and topics: all, only `topic`, or with both unset only the brokers. The first contact.
+ * The brokers and the topic `name`, or with NULL only the brokers. The first contact.
  * rd_kafka_metadata_destroy() what it gives.
  *
  *   E_TIMEOUT    out of reach; `report` says what to do
- *   E_NOT_FOUND  `topic` does not exist (a producer waits a moment for it to be created)
+ *   E_NOT_FOUND  the topic does not exist (a producer waits a moment for it to be created)
  *   E_IO         the broker or librdkafka answers with another error
  */
-struct cli_metadata_query {
-    bool all;
-    const char *topic;
-};
-NODISCARD enum err cli_client_metadata(struct cli_client *client, struct cli_metadata_query query,
+NODISCARD enum err cli_client_metadata(struct cli_client *client, const char *name,
                                        const struct rd_kafka_metadata **metadata_out,
                                        struct report *report);
 

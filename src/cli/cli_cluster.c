@@ -7,6 +7,7 @@
 #include "cli/cli.h"
 #include "cli/cli_names.h"
 #include "wire/describe_cluster.h"
+#include "wire/describe_configs.h"
 #include "wire/error.h"
 #include "wire/find_coordinator.h"
 #include "wire/list_offsets.h"
@@ -21,6 +22,7 @@ enum {
     COORDINATOR_TRIES = 50, /* while the topic of the coordinators is made */
     COORDINATOR_WAIT_MS = 100,
     OFFSETS_VERSION_MAX = 7,
+    READ_COMMITTED = 1,
 };
 
 enum err cli_cluster_metadata(struct cli_link *link, const struct slice *names, int32_t count,
@@ -205,6 +207,8 @@ static enum err ask_leader(struct ask *a, struct cli_link *to, int32_t leader,
         wire_list_offsets_request_list_offsets_partition_init(&parts[i]);
         parts[i].partition_index = a->offsets[i].partition;
         parts[i].timestamp = a->offsets[i].time;
+        if (a->offsets[i].is_stable)
+            in.isolation_level = READ_COMMITTED;
         wire_list_offsets_request_list_offsets_topic_init(&in.topics[in.topics_count]);
         in.topics[in.topics_count].name = a->offsets[i].topic;
         in.topics[in.topics_count].partitions = &parts[i];
@@ -252,8 +256,14 @@ enum err cli_cluster_offsets(const struct cli *cli, struct cli_link *link,
                              struct report *report)
 {
     struct ask a = {.cli = cli, .link = link, .offsets = offsets, .count = count};
-    enum err e = cli_cluster_metadata(link, NULL, 0, &a.metadata, report);
+    const struct slice *only = count > 0 ? &offsets[0].topic : NULL;
+    enum err e;
 
+    for (size_t i = 1; only != NULL && i < count; i++) {
+        if (!slice_equal(offsets[i].topic, *only))
+            only = NULL;
+    }
+    e = cli_cluster_metadata(link, only, 1, &a.metadata, report);
     if (e != E_OK || count == 0)
         return e;
     a.leaders = arena_alloc_array(cli_link_arena(link), count, sizeof(*a.leaders));
@@ -267,6 +277,24 @@ enum err cli_cluster_offsets(const struct cli *cli, struct cli_link *link,
             offsets[i].error = WIRE_ERROR_UNKNOWN_TOPIC_OR_PARTITION;
     }
     return ask_all(&a, report);
+}
+
+enum err cli_cluster_settings(
+    struct cli_link *link, int8_t type, struct slice name,
+    const struct wire_describe_configs_response_describe_configs_result **result_out,
+    struct report *report)
+{
+    struct wire_describe_configs_request_describe_configs_resource one = {
+        .resource_type = type, .resource_name = name, .configuration_keys_count = -1};
+    struct wire_describe_configs_request in = {.resources = &one, .resources_count = 1};
+    struct wire_describe_configs_response out;
+    enum err e = CLI_LINK_CALL(link, describe_configs, DESCRIBE_CONFIGS, &in, &out, report);
+
+    if (e == E_OK && out.results_count != 1)
+        e = cli_link_broken(link, report);
+    if (e == E_OK)
+        *result_out = out.results;
+    return e;
 }
 
 enum err cli_cluster_reassignments(struct cli_link *link,

@@ -61,7 +61,8 @@ NODISCARD enum err cli_cluster_ask_all(const struct cli *cli, struct cli_link *l
 
 /*
  * ListOffsets of many partitions, each from its leader. `time` is ms since 1970, or
- * CLI_CLUSTER_START, CLI_CLUSTER_END; `offset` becomes the answer, -1: none.
+ * CLI_CLUSTER_START, CLI_CLUSTER_END; `offset` becomes the answer, -1: none. If one entry
+ * `is_stable`, the ends that its leader gives are last stable offsets, not high watermarks.
  */
 enum { CLI_CLUSTER_END = -1, CLI_CLUSTER_START = -2 };
 
@@ -69,6 +70,7 @@ struct cli_cluster_offset {
     struct slice topic;
     int32_t partition;
     int64_t time;
+    bool is_stable;
     int64_t offset;
     int16_t error; /* Kafka's */
 };
@@ -76,6 +78,15 @@ struct cli_cluster_offset {
 NODISCARD enum err cli_cluster_offsets(const struct cli *cli, struct cli_link *link,
                                        struct cli_cluster_offset *offsets, size_t count,
                                        struct report *report);
+
+/* The settings of a topic or a broker; a refusal is in the result's error_code. Errors of a link.
+ */
+enum { CLI_RESOURCE_TOPIC = 2, CLI_RESOURCE_BROKER = 4 };
+struct wire_describe_configs_response_describe_configs_result;
+NODISCARD enum err cli_cluster_settings(
+    struct cli_link *link, int8_t type, struct slice name,
+    const struct wire_describe_configs_response_describe_configs_result **result_out,
+    struct report *report);
 
 /* The partitions that are being moved at the moment. */
 struct wire_list_partition_reassignments_response;

@@ -351,6 +351,14 @@ bool cli_link_reaches(struct slice host, int32_t port)
     return e == E_OK;
 }
 
+void cli_link_misled(const struct cli *cli, struct slice host, int32_t port, struct report *report)
+{
+    report_set(report,
+               "%s answers, but tells clients to connect to %.*s:%d, where this machine "
+               "reaches nobody: see advertised.listeners of the broker",
+               cli->broker, (int)host.size, (const char *)host.at, (int)port);
+}
+
 /* "host:port", "[::1]:9092" or "host". False: none of them. */
 static bool address_cut(struct slice text, char host_out[HOST_MAX], char port_out[PORT_SIZE])
 {

@@ -12,9 +12,9 @@
 struct cli;
 
 /*
- * Link: one connection to one broker, for what librdkafka cannot ask: a request out, its answer in,
- * by the codecs of wire/. Blocking, with a time-out; in TLS and logged in, if the properties of
- * `cli` ask for that.
+ * Link: one connection to one broker, for all but producing and consuming: a request out, its
+ * answer in, by the codecs of wire/. Blocking, with a time-out; in TLS and logged in, if the
+ * properties of `cli` ask for that.
  *
  *     e = cli_link_open(cli, &link, &report);
  *     CLI_LINK_CALL(link, list_groups, LIST_GROUPS, &in, &out, &report)
@@ -59,6 +59,9 @@ NODISCARD enum err cli_link_try(const struct cli *cli, struct report *report);
 
 /* Does anybody listen there? Waits a second at most. */
 bool cli_link_reaches(struct slice host, int32_t port);
+
+/* Reports that --broker answers, but advertises this address, where nobody does. */
+void cli_link_misled(const struct cli *cli, struct slice host, int32_t port, struct report *report);
 
 /* "host:port" that it is connected to. */
 const char *cli_link_name(const struct cli_link *link);

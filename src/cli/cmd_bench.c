@@ -98,16 +98,16 @@ static void run_free(struct run *r)
 static enum err run_open(struct run *r, const struct cli_client_options *options,
                          struct report *report)
 {
-    struct cli_metadata_query query = {.topic = cli_args_word(r->cli->args, 0)};
     const struct rd_kafka_metadata *metadata;
     enum err e = cli_client_open(r->cli, options, &r->client, report);
 
     if (e == E_OK)
-        e = cli_client_metadata(r->client, query, &metadata, report);
+        e = cli_client_metadata(r->client, cli_args_word(r->cli->args, 0), &metadata, report);
     if (e != E_OK)
         return e;
     rd_kafka_metadata_destroy(metadata);
-    r->topic = rd_kafka_topic_new(cli_client_handle(r->client), query.topic, NULL);
+    r->topic =
+        rd_kafka_topic_new(cli_client_handle(r->client), cli_args_word(r->cli->args, 0), NULL);
     return cli_stop_open(&r->stop);
 }
 
@@ -263,9 +263,9 @@ struct consume {
 
 static enum err consume_start(struct consume *c, int64_t offset, struct report *report)
 {
-    struct cli_metadata_query query = {.topic = cli_args_word(c->r->cli->args, 0)};
     const struct rd_kafka_metadata *metadata;
-    enum err e = cli_client_metadata(c->r->client, query, &metadata, report);
+    enum err e =
+        cli_client_metadata(c->r->client, cli_args_word(c->r->cli->args, 0), &metadata, report);
 
     if (e != E_OK)
         return e;

@@ -100,8 +100,7 @@ static enum err options_read(struct consume *c, struct report *report)
 static enum err parts_find(struct consume *c, struct report *report)
 {
     const struct rd_kafka_metadata *metadata;
-    struct cli_metadata_query query = {.topic = c->name};
-    enum err e = cli_client_metadata(c->client, query, &metadata, report);
+    enum err e = cli_client_metadata(c->client, c->name, &metadata, report);
     int count;
 
     if (e != E_OK)

@@ -73,19 +73,19 @@ static enum err member_open(struct member *m, struct report *report)
         .property_count = sizeof(properties) / sizeof(properties[0]),
     };
     const struct rd_kafka_metadata *metadata;
-    struct cli_metadata_query query = {.topic = cli_args_word(m->cli->args, 0)};
+    const char *name = cli_args_word(m->cli->args, 0);
     rd_kafka_topic_partition_list_t *topics;
     rd_kafka_resp_err_t code;
     enum err e = cli_client_open(m->cli, &options, &m->client, report);
 
     if (e == E_OK)
-        e = cli_client_metadata(m->client, query, &metadata, report);
+        e = cli_client_metadata(m->client, name, &metadata, report);
     if (e != E_OK)
         return e;
     rd_kafka_metadata_destroy(metadata);
     rd_kafka_poll_set_consumer(cli_client_handle(m->client));
     topics = rd_kafka_topic_partition_list_new(1);
-    rd_kafka_topic_partition_list_add(topics, query.topic, RD_KAFKA_PARTITION_UA);
+    rd_kafka_topic_partition_list_add(topics, name, RD_KAFKA_PARTITION_UA);
     code = rd_kafka_subscribe(cli_client_handle(m->client), topics);
     rd_kafka_topic_partition_list_destroy(topics);
     if (code == RD_KAFKA_RESP_ERR_NO_ERROR)

@@ -243,8 +243,7 @@ static enum err client_open(struct produce *p, struct report *report)
 static enum err topic_open(struct produce *p, const char *name, struct report *report)
 {
     const struct rd_kafka_metadata *metadata;
-    struct cli_metadata_query query = {.topic = name};
-    enum err e = cli_client_metadata(p->client, query, &metadata, report);
+    enum err e = cli_client_metadata(p->client, name, &metadata, report);
     int count;
 
     if (e != E_OK)

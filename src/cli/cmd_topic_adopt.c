@@ -1,15 +1,16 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "base/parse.h"
 #include "cli/cli.h"
 #include "cli/cli_adopt.h"
-#include "cli/cli_client.h"
 #include "cli/cli_say.h"
-#include "cli/cli_setting.h"
 #include "cli/cli_show.h"
 #include "cli/cli_stop.h"
+#include "cli/cli_topic.h"
 #include "cli/cmd.h"
+#include "wire/describe_configs.h"
+#include "wire/error.h"
+#include "wire/metadata.h"
 
 /*
  * dlog topic adopt: a log directory becomes a partition of a new topic.
@@ -19,8 +20,6 @@
  * Up to "create" a failure takes everything back; the sources are only read.
  */
 enum {
-    WAIT_MS = 35000,
-    TEXT_MAX = 512,
     NAME_MAX_SIZE = 300,
     TOPIC_SIZE_MAX = 249,
     LOOK_MS = 20000,
@@ -35,7 +34,8 @@ struct adopt {
     int64_t first;      /* partition of the first directory */
     int64_t partitions; /* of the topic */
     char path[PATH_SIZE];
-    struct cli_client *client;
+    struct cli_topic_settings settings;
+    struct cli_link *link;
     struct cli_adopt files;
     struct cli_adopted *logs; /* of each directory */
     int count;
@@ -85,57 +85,11 @@ static enum err adopt_args(struct adopt *a, struct report *report)
     return e == E_OK ? cli_args_i64(a->cli->args, "partitions", range, &a->partitions, report) : e;
 }
 
-/* An admin answer, to be destroyed; or say why there is none. */
-static enum err wait_for(const struct adopt *a, rd_kafka_queue_t *queue,
-                         rd_kafka_event_t **event_out, struct report *report)
-{
-    rd_kafka_event_t *event = rd_kafka_queue_poll(queue, WAIT_MS);
-
-    if (event != NULL && rd_kafka_event_error(event) == RD_KAFKA_RESP_ERR_NO_ERROR) {
-        *event_out = event;
-        return E_OK;
-    }
-    report_set(report, "%s: %s", a->cli->broker,
-               event == NULL ? "no answer in time" : rd_kafka_event_error_string(event));
-    if (event != NULL)
-        rd_kafka_event_destroy(event);
-    return event == NULL ? E_TIMEOUT : E_IO;
-}
-
-/* The first of log.dirs in the answer of DescribeConfigs. */
-static enum err take_log_dir(struct adopt *a, rd_kafka_event_t *event, struct report *report)
-{
-    const rd_kafka_DescribeConfigs_result_t *result = rd_kafka_event_DescribeConfigs_result(event);
-    const rd_kafka_ConfigEntry_t **entries = NULL;
-    const rd_kafka_ConfigResource_t **resources;
-    size_t count = 0, entry_count = 0;
-
-    resources = rd_kafka_DescribeConfigs_result_resources(result, &count);
-    if (count > 0)
-        entries = rd_kafka_ConfigResource_configs(resources[0], &entry_count);
-    for (int pass = 0; pass < 2; pass++) {
-        const char *name = pass == 0 ? "log.dirs" : "log.dir";
-
-        for (size_t i = 0; i < entry_count; i++) {
-            const char *value = rd_kafka_ConfigEntry_value(entries[i]);
-
-            if (strcmp(rd_kafka_ConfigEntry_name(entries[i]), name) != 0 || value == NULL ||
-                value[0] == 0)
-                continue;
-            snprintf(a->path, sizeof(a->path), "%.*s", (int)strcspn(value, ","), value);
-            return E_OK;
-        }
-    }
-    report_set(report, "%s does not say where its records are; say --log-dir", a->cli->broker);
-    return E_NOT_FOUND;
-}
-
+/* The first of log.dirs, or else log.dir. */
 static enum err ask_log_dir(struct adopt *a, int32_t broker_id, struct report *report)
 {
+    const struct wire_describe_configs_response_describe_configs_result *got;
     const char *given = cli_args_get(a->cli->args, "log-dir");
-    rd_kafka_ConfigResource_t *resource;
-    rd_kafka_event_t *event = NULL;
-    rd_kafka_queue_t *queue;
     char id[16];
     enum err e;
 
@@ -144,112 +98,92 @@ static enum err ask_log_dir(struct adopt *a, int32_t broker_id, struct report *r
         return E_OK;
     }
     snprintf(id, sizeof(id), "%d", (int)broker_id);
-    resource = rd_kafka_ConfigResource_new(RD_KAFKA_RESOURCE_BROKER, id);
-    queue = rd_kafka_queue_new(cli_client_handle(a->client));
-    rd_kafka_DescribeConfigs(cli_client_handle(a->client), &resource, 1, NULL, queue);
-    e = wait_for(a, queue, &event, report);
-    if (e == E_OK) {
-        e = take_log_dir(a, event, report);
-        rd_kafka_event_destroy(event);
+    e = cli_cluster_settings(a->link, CLI_RESOURCE_BROKER, slice_of_text(id), &got, report);
+    if (e != E_OK)
+        return e;
+    for (int32_t i = 0; i < got->configs_count; i++) {
+        struct slice name = got->configs[i].name, value = got->configs[i].value;
+
+        if (value.size > 0 && (slice_equal_text(name, "log.dirs") ||
+                               (slice_equal_text(name, "log.dir") && a->path[0] == 0)))
+            slice_to_text(value, a->path, sizeof(a->path));
     }
-    rd_kafka_queue_destroy(queue);
-    rd_kafka_ConfigResource_destroy(resource);
-    return e;
+    a->path[strcspn(a->path, ",")] = 0;
+    if (a->path[0] != 0)
+        return E_OK;
+    report_set(report, "%s does not say where its records are; say --log-dir", a->cli->broker);
+    return E_NOT_FOUND;
 }
 
 /* The first contact: the topic is new, and there is one broker, which has everything. */
 static enum err ask(struct adopt *a, struct report *report)
 {
-    static const struct cli_property properties[] = {{"isolation.level", "read_uncommitted"}};
-    struct cli_client_options options = {
-        .role = CLI_CONSUMER, .properties = properties, .property_count = 1};
-    const struct rd_kafka_metadata *metadata;
-    int32_t broker_id;
-    enum err e = cli_client_open(a->cli, &options, &a->client, report);
+    struct slice name = slice_of_text(a->topic);
+    const struct wire_metadata_response *m;
+    enum err e = cli_cluster_metadata(a->link, &name, 1, &m, report);
 
-    if (e == E_OK)
-        e = cli_client_metadata(a->client, (struct cli_metadata_query){.all = true}, &metadata,
-                                report);
     if (e != E_OK)
         return e;
-    broker_id = metadata->broker_cnt > 0 ? metadata->brokers[0].id : -1;
-    for (int i = 0; i < metadata->topic_cnt && e == E_OK; i++) {
-        if (strcmp(metadata->topics[i].topic, a->topic) == 0)
-            e = E_EXISTS;
-    }
-    if (e == E_EXISTS)
+    if (m->topics_count == 1 && m->topics[0].error_code == WIRE_ERROR_NONE) {
         report_set(report,
                    "topic %s exists already; adopt makes a new one: choose another name, or "
                    "delete it first",
                    a->topic);
-    if (e == E_OK && metadata->broker_cnt != 1) {
+        return E_EXISTS;
+    }
+    if (m->brokers_count != 1) {
         report_set(report, "the cluster has %d brokers; adopt works with one only",
-                   metadata->broker_cnt);
-        e = E_UNSUPPORTED;
+                   (int)m->brokers_count);
+        return E_UNSUPPORTED;
     }
-    rd_kafka_metadata_destroy(metadata);
-    return e == E_OK ? ask_log_dir(a, broker_id, report) : e;
+    return ask_log_dir(a, m->brokers[0].node_id, report);
 }
 
-/* The user's settings; without theirs, nothing old is deleted as soon as it is adopted. */
-static enum err topic_settings(const struct adopt *a, rd_kafka_NewTopic_t *topic,
-                               struct report *report)
+/* Unless the user says otherwise, old records are not deleted as soon as they are adopted. */
+static void retention_default(struct cli_topic_settings *s)
 {
-    struct cli_setting setting;
-    bool has_retention = false;
-    const char *given;
-    size_t at = 0;
-
-    while ((given = cli_args_next(a->cli->args, "config", &at)) != NULL) {
-        if (cli_setting_read("config", given, &setting, report) != E_OK)
-            return E_INVAL;
-        rd_kafka_NewTopic_set_config(topic, setting.name, setting.value);
-        has_retention |= strcmp(setting.name, "retention.ms") == 0;
+    for (int32_t i = 0; i < s->count; i++) {
+        if (slice_equal_text(s->at[i].name, "retention.ms"))
+            return;
     }
-    if (!has_retention)
-        rd_kafka_NewTopic_set_config(topic, "retention.ms", "-1");
-    return E_OK;
+    s->at[s->count].name = slice_of_text("retention.ms");
+    s->at[s->count++].value = slice_of_text("-1");
 }
 
-/* E_EXISTS: the broker said no, and nothing was created by us. */
-static enum err take_created(const struct adopt *a, rd_kafka_event_t *event, struct report *report)
+/* E_EXISTS: the broker said no, and we created nothing. E_TIMEOUT: the outcome is unknown. */
+static enum err create_topic(struct adopt *a, bool is_trial, struct report *report)
 {
-    const rd_kafka_topic_result_t **results;
-    rd_kafka_resp_err_t code;
-    const char *said;
-    size_t count;
+    struct wire_create_topics_request_creatable_topic topic = {
+        .name = slice_of_text(a->topic),
+        .num_partitions = (int32_t)a->partitions,
+        .replication_factor = 1,
+        .configs = a->settings.at,
+        .configs_count = a->settings.count,
+    };
+    struct wire_create_topics_request in = {.topics = &topic,
+                                            .topics_count = 1,
+                                            .timeout_ms = CLI_TOPIC_CHANGE_MS,
+                                            .validate_only = is_trial};
+    struct wire_create_topics_response out;
+    char what[NAME_MAX_SIZE];
+    enum err e = CLI_LINK_CALL(a->link, create_topics, CREATE_TOPICS, &in, &out, report);
 
-    results =
-        rd_kafka_CreateTopics_result_topics(rd_kafka_event_CreateTopics_result(event), &count);
-    code = count == 1 ? rd_kafka_topic_result_error(results[0]) : RD_KAFKA_RESP_ERR__BAD_MSG;
-    if (code == RD_KAFKA_RESP_ERR_NO_ERROR)
+    if (e == E_OK && out.topics_count != 1)
+        e = cli_link_broken(a->link, report);
+    if (e != E_OK)
+        return E_TIMEOUT;
+    snprintf(what, sizeof(what), "create topic %s", a->topic);
+    if (cli_link_error(out.topics[0].error_code, out.topics[0].error_message, what, report) == E_OK)
         return E_OK;
-    said = count == 1 ? rd_kafka_topic_result_error_string(results[0]) : NULL;
-    report_set(report, "cannot create topic %s: %s", a->topic,
-               said != NULL ? said : cli_client_error_text(code));
-    return code == RD_KAFKA_RESP_ERR_REQUEST_TIMED_OUT ? E_TIMEOUT : E_EXISTS;
+    return out.topics[0].error_code == WIRE_ERROR_REQUEST_TIMED_OUT ? E_TIMEOUT : E_EXISTS;
 }
 
-static enum err create_topic(struct adopt *a, rd_kafka_NewTopic_t *topic, bool is_trial,
-                             struct report *report)
+/* The broker may have closed the idle link while the files were copied. */
+static enum err reconnect(struct adopt *a, struct report *report)
 {
-    rd_kafka_AdminOptions_t *options =
-        rd_kafka_AdminOptions_new(cli_client_handle(a->client), RD_KAFKA_ADMIN_OP_CREATETOPICS);
-    rd_kafka_queue_t *queue = rd_kafka_queue_new(cli_client_handle(a->client));
-    rd_kafka_event_t *event = NULL;
-    char text[TEXT_MAX];
-    enum err e;
-
-    rd_kafka_AdminOptions_set_validate_only(options, is_trial, text, sizeof(text));
-    rd_kafka_CreateTopics(cli_client_handle(a->client), &topic, 1, options, queue);
-    e = wait_for(a, queue, &event, report);
-    if (e == E_OK) {
-        e = take_created(a, event, report);
-        rd_kafka_event_destroy(event);
-    }
-    rd_kafka_queue_destroy(queue);
-    rd_kafka_AdminOptions_destroy(options);
-    return e;
+    cli_link_close(a->link);
+    a->link = NULL;
+    return cli_topic_connect(a->cli, &a->link, report) == E_OK ? E_OK : E_IO;
 }
 
 static enum err stage_and_place(struct adopt *a, struct report *report)
@@ -291,63 +225,51 @@ static void take_back(struct adopt *a)
     }
 }
 
-/* Does the broker serve what was placed, from its first to its last offset? */
-static bool is_served(const struct adopt *a, rd_kafka_topic_partition_list_t *starts,
-                      rd_kafka_topic_partition_list_t *ends)
+/* Do the broker's partitions start, or end, where the placed logs do? */
+static bool is_served(const struct adopt *a, int64_t time)
 {
-    for (int i = 0; i < a->count; i++) {
-        if (starts->elems[i].err != 0 || ends->elems[i].err != 0 ||
-            starts->elems[i].offset != a->logs[i].start_offset ||
-            ends->elems[i].offset != a->logs[i].end_offset)
-            return false;
-    }
-    return true;
+    struct cli_cluster_offset asked[CLI_ARGS_MAX];
+    struct report ignored = {{0}};
+    bool is_right;
+
+    for (int i = 0; i < a->count; i++)
+        asked[i] = (struct cli_cluster_offset){
+            .topic = slice_of_text(a->topic), .partition = (int32_t)a->first + i, .time = time};
+    is_right = cli_cluster_offsets(a->cli, a->link, asked, (size_t)a->count, &ignored) == E_OK;
+    for (int i = 0; is_right && i < a->count; i++)
+        is_right = asked[i].error == WIRE_ERROR_NONE &&
+                   asked[i].offset ==
+                       (time == CLI_CLUSTER_END ? a->logs[i].end_offset : a->logs[i].start_offset);
+    return is_right;
 }
 
 static enum err look(struct adopt *a, struct report *report)
 {
-    bool is_right = false;
+    int64_t until_ms = cli_now_ms() + LOOK_MS;
 
-    for (int waited = 0; waited < LOOK_MS && !is_right; waited += LOOK_PAUSE_MS) {
-        rd_kafka_topic_partition_list_t *starts = rd_kafka_topic_partition_list_new(a->count);
-        rd_kafka_topic_partition_list_t *ends = rd_kafka_topic_partition_list_new(a->count);
-        struct report ignored = {{0}};
-
-        for (int i = 0; i < a->count; i++) {
-            int32_t index = (int32_t)a->first + i;
-
-            rd_kafka_topic_partition_list_add(starts, a->topic, index)->offset =
-                RD_KAFKA_OFFSET_BEGINNING;
-            rd_kafka_topic_partition_list_add(ends, a->topic, index)->offset = RD_KAFKA_OFFSET_END;
-        }
-        is_right = cli_client_offsets(a->client, starts, &ignored) == E_OK &&
-                   cli_client_offsets(a->client, ends, &ignored) == E_OK &&
-                   is_served(a, starts, ends);
-        rd_kafka_topic_partition_list_destroy(starts);
-        rd_kafka_topic_partition_list_destroy(ends);
-        if (!is_right)
-            rd_kafka_poll(cli_client_handle(a->client), LOOK_PAUSE_MS);
-    }
-    if (is_right)
-        return E_OK;
+    do {
+        if (is_served(a, CLI_CLUSTER_START) && is_served(a, CLI_CLUSTER_END))
+            return E_OK;
+        cli_sleep_ms(LOOK_PAUSE_MS);
+    } while (cli_now_ms() < until_ms);
     report_set(report, "topic %s was created, but %s does not serve what is in %s: see its output",
                a->topic, a->cli->broker, a->path);
     return E_IO;
 }
 
-static enum err adopt(struct adopt *a, rd_kafka_NewTopic_t *topic, struct report *report)
+static enum err adopt(struct adopt *a, struct report *report)
 {
     char name[NAME_MAX_SIZE];
-    enum err e = topic_settings(a, topic, report);
+    enum err e = ask(a, report);
 
     if (e == E_OK)
-        e = ask(a, report);
-    if (e == E_OK)
-        e = create_topic(a, topic, true, report); /* before much is copied */
+        e = create_topic(a, true, report); /* before much is copied */
     if (e == E_OK)
         e = stage_and_place(a, report);
     if (e == E_OK)
-        e = create_topic(a, topic, false, report);
+        e = reconnect(a, report);
+    if (e == E_OK)
+        e = create_topic(a, false, report);
     if (e == E_TIMEOUT && a->placed_count == a->count) {
         report_append(report, "; whether it created the topic is not known: look with dlog topic "
                               "describe, and if it did not, try again");
@@ -396,24 +318,22 @@ static int adopt_run(struct cli *cli)
 {
     struct adopt a = {.cli = cli};
     struct cli_adopted logs[CLI_ARGS_MAX];
-    rd_kafka_NewTopic_t *topic = NULL;
     struct report report = {{0}};
-    char text[TEXT_MAX];
     bool is_usage;
-    enum err e = adopt_args(&a, &report);
+    enum err e = cli_topic_settings_read(cli, &a.settings, &report);
 
     a.logs = logs;
-    if (e == E_OK) {
-        topic = rd_kafka_NewTopic_new(a.topic, (int)a.partitions, 1, text, sizeof(text));
-        e = topic == NULL ? E_INVAL : adopt(&a, topic, &report);
-        if (topic == NULL)
-            report_set(&report, "topic '%s': %s", a.topic, text);
-    }
-    is_usage = e == E_INVAL && a.client == NULL;
+    retention_default(&a.settings);
+    if (e == E_OK)
+        e = adopt_args(&a, &report);
+    if (e == E_OK)
+        e = cli_topic_connect(cli, &a.link, &report);
+    is_usage = e == E_INVAL;
+    if (e == E_OK)
+        e = adopt(&a, &report);
     cli_adopt_close(&a.files);
-    cli_client_close(a.client);
-    if (topic != NULL)
-        rd_kafka_NewTopic_destroy(topic);
+    cli_link_close(a.link);
+    cli_topic_settings_release(&a.settings);
     if (e == E_OK)
         e = print(&a, &report);
     if (is_usage)

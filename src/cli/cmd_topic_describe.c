@@ -1,129 +1,109 @@
 #include <inttypes.h>
-#include <string.h>
+#include <stdlib.h>
+#include <strings.h>
 
 #include "base/buf.h"
 #include "base/jsonw.h"
 #include "cli/cli.h"
-#include "cli/cli_client.h"
+#include "cli/cli_names.h"
+#include "cli/cli_profile.h"
+#include "cli/cli_setting.h"
 #include "cli/cli_show.h"
 #include "cli/cli_table.h"
+#include "cli/cli_topic.h"
 #include "cli/cmd.h"
+#include "wire/describe_configs.h"
+#include "wire/error.h"
+#include "wire/metadata.h"
 
 /*
  * dlog topic describe: partitions with their offsets, and the settings that differ from the
  * default.
  */
-enum { SETTINGS_MS = 15000, OUTPUT_MAX = 1 << 30, IDS_MAX = 256 };
+enum { OUTPUT_MAX = 1 << 30, IDS_MAX = 256 };
+enum { SOURCE_TOPIC = 1, SOURCE_BROKER_FIRST = 2, SOURCE_BROKER_LAST = 4, SOURCE_DEFAULT = 5 };
 
-/* Everything about one topic; released by view_release. */
+/* Everything about one topic, in the arena of the link. */
 struct view {
-    const struct rd_kafka_metadata *metadata;
-    const struct rd_kafka_metadata_topic *topic;
-    rd_kafka_topic_partition_list_t *starts; /* of partitions that have a leader */
-    rd_kafka_topic_partition_list_t *ends;
-    rd_kafka_event_t *settings_event; /* keeps `settings` */
-    const rd_kafka_ConfigEntry_t **settings;
-    size_t setting_count;
+    const struct cli *cli;
+    struct cli_link *link;
+    const char *name;
+    const struct wire_metadata_response_metadata_response_topic *topic;
+    int64_t *starts; /* of each partition; -1: it has no leader */
+    int64_t *ends;
+    const struct wire_describe_configs_response_describe_configs_result *settings;
 };
 
-static void view_release(struct view *v)
+static int by_index(const void *a, const void *b)
 {
-    if (v->starts != NULL)
-        rd_kafka_topic_partition_list_destroy(v->starts);
-    if (v->ends != NULL)
-        rd_kafka_topic_partition_list_destroy(v->ends);
-    if (v->settings_event != NULL)
-        rd_kafka_event_destroy(v->settings_event);
-    if (v->metadata != NULL)
-        rd_kafka_metadata_destroy(v->metadata);
+    const struct wire_metadata_response_metadata_response_partition *left = a, *right = b;
+
+    return (left->partition_index > right->partition_index) -
+           (left->partition_index < right->partition_index);
 }
 
-static enum err view_offsets(struct view *v, struct cli_client *client, struct report *report)
+static enum err view_topic(struct view *v, struct report *report)
 {
+    enum err e = cli_cluster_topic(v->link, v->name, &v->topic, report);
+
+    if (e == E_NOT_FOUND) {
+        report_set(report, "topic %s does not exist; create it with `dlog topic create %s`",
+                   v->name, v->name);
+        cli_nearest_topic_of(v->link, slice_of_text(v->name), report);
+    }
+    if (e == E_OK && v->topic->partitions_count > 0)
+        qsort(v->topic->partitions, (size_t)v->topic->partitions_count,
+              sizeof(*v->topic->partitions), by_index);
+    return e;
+}
+
+/* A partition ends where it ends for `dlog consume`: before its first open transaction. */
+static enum err view_offsets(const struct view *v, int64_t time, int64_t **offsets_out,
+                             struct report *report)
+{
+    const char *isolation = cli_profile_property(v->cli, "isolation.level");
+    const struct wire_metadata_response_metadata_response_partition *parts = v->topic->partitions;
+    size_t total = (size_t)v->topic->partitions_count, count = 0;
+    struct arena *arena = cli_link_arena(v->link);
+    struct cli_cluster_offset *asked = arena_alloc_array(arena, total + 1, sizeof(*asked));
+    int64_t *offsets = arena_alloc_array(arena, total + 1, sizeof(*offsets));
     enum err e;
 
-    v->starts = rd_kafka_topic_partition_list_new(v->topic->partition_cnt);
-    v->ends = rd_kafka_topic_partition_list_new(v->topic->partition_cnt);
-    for (int i = 0; i < v->topic->partition_cnt; i++) {
-        const struct rd_kafka_metadata_partition *p = &v->topic->partitions[i];
-
-        if (p->leader < 0)
+    if (asked == NULL || offsets == NULL)
+        return E_NOMEM;
+    for (size_t i = 0; i < total; i++) {
+        if (parts[i].leader_id < 0)
             continue;
-        rd_kafka_topic_partition_list_add(v->starts, v->topic->topic, p->id)->offset =
-            RD_KAFKA_OFFSET_BEGINNING;
-        rd_kafka_topic_partition_list_add(v->ends, v->topic->topic, p->id)->offset =
-            RD_KAFKA_OFFSET_END;
+        asked[count++] = (struct cli_cluster_offset){
+            .topic = v->topic->name,
+            .partition = parts[i].partition_index,
+            .time = time,
+            .is_stable = isolation == NULL || strcasecmp(isolation, "read_uncommitted") != 0,
+        };
     }
-    e = cli_client_offsets(client, v->starts, report);
-    return e == E_OK ? cli_client_offsets(client, v->ends, report) : e;
-}
-
-/* The answer of DescribeConfigs for one topic, inside `event`. */
-static enum err settings_take(struct view *v, rd_kafka_event_t *event, struct report *report)
-{
-    const rd_kafka_DescribeConfigs_result_t *result;
-    const rd_kafka_ConfigResource_t **resources;
-    rd_kafka_resp_err_t code;
-    size_t count = 0;
-
-    if (event == NULL || rd_kafka_event_error(event) != RD_KAFKA_RESP_ERR_NO_ERROR) {
-        report_set(report, "settings of %s: %s", v->topic->topic,
-                   event == NULL ? "no answer in time" : rd_kafka_event_error_string(event));
-        return E_IO;
-    }
-    result = rd_kafka_event_DescribeConfigs_result(event);
-    resources = rd_kafka_DescribeConfigs_result_resources(result, &count);
-    if (count == 0)
-        return E_OK;
-    code = rd_kafka_ConfigResource_error(resources[0]);
-    if (code != RD_KAFKA_RESP_ERR_NO_ERROR) {
-        report_set(report, "settings of %s: %s", v->topic->topic, cli_client_error_text(code));
-        return E_IO;
-    }
-    v->settings = rd_kafka_ConfigResource_configs(resources[0], &v->setting_count);
+    e = cli_topic_offsets(v->cli, v->link, asked, count, report);
+    if (e != E_OK)
+        return e;
+    for (size_t i = 0; i < total; i++)
+        offsets[i] = parts[i].leader_id < 0 ? -1 : asked++->offset;
+    *offsets_out = offsets;
     return E_OK;
 }
 
-static enum err view_settings(struct view *v, struct cli_client *client, struct report *report)
+static enum err view_fill(struct view *v, struct report *report)
 {
-    rd_kafka_ConfigResource_t *resource =
-        rd_kafka_ConfigResource_new(RD_KAFKA_RESOURCE_TOPIC, v->topic->topic);
-    rd_kafka_queue_t *queue = rd_kafka_queue_new(cli_client_handle(client));
+    enum err e = view_topic(v, report);
 
-    rd_kafka_DescribeConfigs(cli_client_handle(client), &resource, 1, NULL, queue);
-    v->settings_event = rd_kafka_queue_poll(queue, SETTINGS_MS);
-    rd_kafka_queue_destroy(queue);
-    rd_kafka_ConfigResource_destroy(resource);
-    return settings_take(v, v->settings_event, report);
-}
-
-static enum err view_fill(struct view *v, struct cli_client *client, const char *name,
-                          struct report *report)
-{
-    struct cli_metadata_query query = {.topic = name};
-    enum err e = cli_client_metadata(client, query, &v->metadata, report);
-
-    if (e != E_OK)
+    if (e == E_OK)
+        e = view_offsets(v, CLI_CLUSTER_START, &v->starts, report);
+    if (e == E_OK)
+        e = view_offsets(v, CLI_CLUSTER_END, &v->ends, report);
+    if (e == E_OK)
+        e = cli_cluster_settings(v->link, CLI_RESOURCE_TOPIC, v->topic->name, &v->settings, report);
+    if (e != E_OK || v->settings->error_code == WIRE_ERROR_NONE)
         return e;
-    v->topic = &v->metadata->topics[0];
-    e = view_offsets(v, client, report);
-    return e == E_OK ? view_settings(v, client, report) : e;
-}
-
-/* The offset of `partition`, or -1 if it could not be had. */
-static int64_t offset_find(const rd_kafka_topic_partition_list_t *list, int32_t partition)
-{
-    for (int i = 0; i < list->cnt; i++) {
-        if (list->elems[i].partition == partition && list->elems[i].err == 0)
-            return list->elems[i].offset;
-    }
-    return -1;
-}
-
-static bool setting_is_shown(const rd_kafka_ConfigEntry_t *entry)
-{
-    return !rd_kafka_ConfigEntry_is_default(entry) &&
-           rd_kafka_ConfigEntry_source(entry) != RD_KAFKA_CONFIG_SOURCE_DEFAULT_CONFIG;
+    report_set(report, "settings of %s: %s", v->name, cli_link_error_text(v->settings->error_code));
+    return E_IO;
 }
 
 static void json_ids(struct jsonw *j, const char *key, const int32_t *ids, int count)
@@ -134,46 +114,42 @@ static void json_ids(struct jsonw *j, const char *key, const int32_t *ids, int c
     jsonw_close(j, ']');
 }
 
-static void json_offset(struct jsonw *j, const char *key, int64_t offset)
+static void json_number(struct jsonw *j, const char *key, int64_t number)
 {
     jsonw_key(j, key);
-    if (offset < 0)
+    if (number < 0)
         jsonw_null(j);
     else
-        jsonw_i64(j, offset);
-}
-
-static void json_partition(struct jsonw *j, const struct view *v,
-                           const struct rd_kafka_metadata_partition *p)
-{
-    jsonw_open(j, '{');
-    jsonw_put_i64(j, "partition", p->id);
-    jsonw_key(j, "leader");
-    if (p->leader < 0)
-        jsonw_null(j);
-    else
-        jsonw_i64(j, p->leader);
-    json_ids(j, "replicas", p->replicas, p->replica_cnt);
-    json_ids(j, "isr", p->isrs, p->isr_cnt);
-    json_offset(j, "start_offset", offset_find(v->starts, p->id));
-    json_offset(j, "end_offset", offset_find(v->ends, p->id));
-    jsonw_close(j, '}');
+        jsonw_i64(j, number);
 }
 
 static void view_json(const struct view *v, struct jsonw *j)
 {
     jsonw_open(j, '{');
-    jsonw_put_text(j, "name", v->topic->topic);
+    jsonw_put_text(j, "name", v->name);
     jsonw_put_open(j, "partitions", '[');
-    for (int i = 0; i < v->topic->partition_cnt; i++)
-        json_partition(j, v, &v->topic->partitions[i]);
+    for (int32_t i = 0; i < v->topic->partitions_count; i++) {
+        const struct wire_metadata_response_metadata_response_partition *p =
+            &v->topic->partitions[i];
+
+        jsonw_open(j, '{');
+        jsonw_put_i64(j, "partition", p->partition_index);
+        json_number(j, "leader", p->leader_id);
+        json_ids(j, "replicas", p->replica_nodes, p->replica_nodes_count);
+        json_ids(j, "isr", p->isr_nodes, p->isr_nodes_count);
+        json_number(j, "start_offset", v->starts[i]);
+        json_number(j, "end_offset", v->ends[i]);
+        jsonw_close(j, '}');
+    }
     jsonw_close(j, ']');
     jsonw_put_open(j, "settings", '{');
-    for (size_t i = 0; i < v->setting_count; i++) {
-        if (!setting_is_shown(v->settings[i]))
+    for (int32_t i = 0; i < v->settings->configs_count; i++) {
+        char name[CLI_SETTING_NAME_SIZE];
+
+        if (v->settings->configs[i].config_source == SOURCE_DEFAULT)
             continue;
-        jsonw_put_text(j, rd_kafka_ConfigEntry_name(v->settings[i]),
-                       rd_kafka_ConfigEntry_value(v->settings[i]));
+        slice_to_text(v->settings->configs[i].name, name, sizeof(name));
+        jsonw_put_string(j, name, v->settings->configs[i].value);
     }
     jsonw_close(j, '}');
     jsonw_close(j, '}');
@@ -206,33 +182,27 @@ static enum err view_partitions(const struct cli *cli, const struct view *v, str
     enum err e;
 
     cli_table_init(&table, TITLES, 6);
-    for (int i = 0; i < v->topic->partition_cnt; i++) {
-        const struct rd_kafka_metadata_partition *p = &v->topic->partitions[i];
+    for (int32_t i = 0; i < v->topic->partitions_count; i++) {
+        const struct wire_metadata_response_metadata_response_partition *p =
+            &v->topic->partitions[i];
 
-        cli_table_cell(&table, "%d", p->id);
-        cell_number(&table, p->leader);
-        cell_ids(&table, p->replicas, p->replica_cnt);
-        cell_ids(&table, p->isrs, p->isr_cnt);
-        cell_number(&table, offset_find(v->starts, p->id));
-        cell_number(&table, offset_find(v->ends, p->id));
+        cell_number(&table, p->partition_index);
+        cell_number(&table, p->leader_id);
+        cell_ids(&table, p->replica_nodes, p->replica_nodes_count);
+        cell_ids(&table, p->isr_nodes, p->isr_nodes_count);
+        cell_number(&table, v->starts[i]);
+        cell_number(&table, v->ends[i]);
     }
     e = cli_table_print(&table, 2, cli->colour, out);
     cli_table_release(&table);
     return e;
 }
 
-static const char *source_text(const rd_kafka_ConfigEntry_t *entry)
+static const char *source_text(int8_t source)
 {
-    switch ((int)rd_kafka_ConfigEntry_source(entry)) {
-    case RD_KAFKA_CONFIG_SOURCE_DYNAMIC_TOPIC_CONFIG:
+    if (source == SOURCE_TOPIC)
         return "topic";
-    case RD_KAFKA_CONFIG_SOURCE_DYNAMIC_BROKER_CONFIG:
-    case RD_KAFKA_CONFIG_SOURCE_DYNAMIC_DEFAULT_BROKER_CONFIG:
-    case RD_KAFKA_CONFIG_SOURCE_STATIC_BROKER_CONFIG:
-        return "broker";
-    default:
-        return "-";
-    }
+    return source >= SOURCE_BROKER_FIRST && source <= SOURCE_BROKER_LAST ? "broker" : "-";
 }
 
 static enum err view_table(const struct cli *cli, const struct view *v, struct buf *out)
@@ -243,20 +213,21 @@ static enum err view_table(const struct cli *cli, const struct view *v, struct b
     enum err e;
 
     cli_table_init(&table, TITLES, 3);
-    for (size_t i = 0; i < v->setting_count; i++) {
-        const char *value = rd_kafka_ConfigEntry_value(v->settings[i]);
+    for (int32_t i = 0; i < v->settings->configs_count; i++) {
+        const struct wire_describe_configs_response_describe_configs_resource_result *c =
+            &v->settings->configs[i];
 
-        if (!setting_is_shown(v->settings[i]))
+        if (c->config_source == SOURCE_DEFAULT)
             continue;
-        cli_table_cell(&table, "%s", rd_kafka_ConfigEntry_name(v->settings[i]));
-        cli_table_cell(&table, "%s", value != NULL ? value : "-");
-        cli_table_cell(&table, "%s", source_text(v->settings[i]));
+        cli_table_slice(&table, c->name);
+        cli_table_slice(&table, c->value.at != NULL ? c->value : slice_of_text("-"));
+        cli_table_cell(&table, "%s", source_text(c->config_source));
         shown++;
     }
-    e = cli_show_append(slice_of_text(v->topic->topic), false, out);
+    e = cli_show_append(v->topic->name, false, out);
     if (e == E_OK)
-        e = buf_printf(out, ": %d partition%s\n", v->topic->partition_cnt,
-                       v->topic->partition_cnt == 1 ? "" : "s");
+        e = buf_printf(out, ": %d partition%s\n", (int)v->topic->partitions_count,
+                       v->topic->partitions_count == 1 ? "" : "s");
     if (e == E_OK)
         e = view_partitions(cli, v, out);
     if (e == E_OK && shown > 0)
@@ -267,8 +238,9 @@ static enum err view_table(const struct cli *cli, const struct view *v, struct b
     return e;
 }
 
-/* All topics into `out`; those that fail are reported and leave CLI_FAILED in `*code_out`. */
-static enum err describe_all(const struct cli *cli, struct cli_client *client, struct buf *out,
+/* All topics into `out`, none without a link; those that fail are reported and leave CLI_FAILED in
+ * `*code_out`. */
+static enum err describe_all(const struct cli *cli, struct cli_link *link, struct buf *out,
                              int *code_out)
 {
     bool json = cli_args_has(cli->args, "json");
@@ -277,12 +249,14 @@ static enum err describe_all(const struct cli *cli, struct cli_client *client, s
 
     if (json)
         jsonw_open(&j, '[');
-    for (int i = 0; e == E_OK && i < cli_args_word_count(cli->args); i++) {
-        struct view v = {.setting_count = 0};
+    for (int i = 0; link != NULL && e == E_OK && i < cli_args_word_count(cli->args); i++) {
+        struct view v = {.cli = cli, .link = link, .name = cli_args_word(cli->args, i)};
         struct report report = {0};
-        enum err filled = view_fill(&v, client, cli_args_word(cli->args, i), &report);
+        enum err filled = view_fill(&v, &report);
 
         if (filled != E_OK) {
+            if (report.text[0] == 0)
+                report_set(&report, "topic %s: %s", v.name, err_text(filled));
             cli_warn(cli, &report);
             *code_out = CLI_FAILED;
         } else if (json) {
@@ -292,9 +266,9 @@ static enum err describe_all(const struct cli *cli, struct cli_client *client, s
         }
         if (e == E_OK && filled == E_OK && !json)
             e = view_table(cli, &v, out);
-        view_release(&v);
-        if (filled == E_TIMEOUT)
-            break; /* the others would wait as long */
+        cli_link_forget(link);
+        if (filled == E_TIMEOUT || filled == E_CLOSED)
+            break; /* the others would fail in the same way */
     }
     if (!json)
         return e;
@@ -305,25 +279,26 @@ static enum err describe_all(const struct cli *cli, struct cli_client *client, s
 
 static int describe_run(struct cli *cli)
 {
-    struct cli_client_options options = {.role = CLI_CONSUMER};
-    struct cli_client *client;
+    struct cli_link *link = NULL;
     struct report report = {0};
     struct buf text;
-    int code = CLI_DONE;
-    enum err e;
+    enum err e = cli_topic_connect(cli, &link, &report);
+    int code = e == E_OK ? CLI_DONE : CLI_FAILED;
 
-    if (cli_client_open(cli, &options, &client, &report) != E_OK)
+    if (e == E_INVAL)
         return cli_usage_error(cli, &report);
+    if (e != E_OK)
+        cli_warn(cli, &report);
     buf_init(&text, OUTPUT_MAX);
-    e = describe_all(cli, client, &text, &code);
+    e = describe_all(cli, link, &text, &code);
     if (e != E_OK) {
         report_set(&report, "description: %s", err_text(e));
         code = cli_fail(cli, &report);
-    } else {
+    } else if (text.size > 0) {
         fwrite(text.at, 1, text.size, cli->out);
     }
     buf_release(&text);
-    cli_client_close(client);
+    cli_link_close(link);
     return code;
 }
 

@@ -43,6 +43,7 @@ module_sources = files(
   'cli_table.c',
   'cli_text.c',
   'cli_time.c',
+  'cli_topic.c',
   'cli_watch.c',
   'cmd_acl.c',
   'cmd_backup.c',

@@ -89,6 +89,9 @@ def transactions(cli, node):
     require(cli.json("txn", "list", "--longer-than", "3600") == [], "it began just now")
     [till] = cli.json("txn", "describe", "till-1")
     require(till["state"] == "Ongoing" and till["partitions"] == "paid:0,1" and till["began"], f"{till}")
+    for isolation, end in (([], 0), (["-X", "isolation.level=read_uncommitted"], 1)):
+        [paid] = cli.json("topic", "describe", "paid", *isolation)
+        require([p["end_offset"] for p in paid["partitions"]] == [end, end], f"{isolation}: {paid}")
     require("is fenced" in cli.run("txn", "abort", "till-1"), "abort")
     require("no open transaction" in cli.run("txn", "abort", "till-1", code=FAILED), "aborted twice")
     require(cli.json("txn", "describe", "till-1")[0]["partitions"] is None, "still open")
