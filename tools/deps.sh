@@ -13,7 +13,8 @@ packages[build]="gcc meson ninja-build pkg-config python3 libisal-dev zlib1g-dev
     libcmocka-dev scdoc"
 packages[test]="clang=clang clang-format=clang-format kcat=kcat python3-confluent-kafka python3-kafka
     python3-lz4 python3-snappy python3-zstandard python3-grpcio python3-protobuf protobuf-compiler-grpc
-    python3-yaml promtool=prometheus systemd-analyze=systemd docker-compose=docker-compose cmake=cmake git=git dpkg-dev"
+    python3-yaml chromium chromium-driver python3-selenium
+    promtool=prometheus systemd-analyze=systemd docker-compose=docker-compose cmake=cmake git=git dpkg-dev"
 packages[lint]="clang-tidy=clang-tidy cppcheck=cppcheck shellcheck=shellcheck pyflakes3=pyflakes3 mypy=mypy
     clang-format=clang-format clang=clang gcovr=gcovr"
 packages[compat]="javac=default-jdk-headless mvn=maven npm=npm python3-venv kcat=kcat
@@ -29,7 +30,7 @@ why[power]="the virtual machine, file systems and Kafka client of make power-cut
 why[deb]="to build the Debian package and to try it"
 why[bench]="what make bench and bench/ compare with"
 why[build]="compiler, build system and libraries"
-why[test]="a second compiler, the packaged Kafka and gRPC clients that the tests run, Prometheus, and what checks deploy/"
+why[test]="a second compiler, the packaged Kafka and gRPC clients that the tests run, a browser, Prometheus, and what checks deploy/"
 why[lint]="the checkers of make lint and make cover"
 why[compat]="what outside Kafka clients of other languages are built with"
 

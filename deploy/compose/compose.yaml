@@ -16,6 +16,7 @@ x-environment: &environment
   DLOG_CONTROLLER_LISTENER_NAMES: CONTROLLER
   DLOG_INTER_BROKER_LISTENER_NAME: INSIDE
   DLOG_HTTP_LISTENERS: 0.0.0.0:9644
+  DLOG_CONSOLE_ACCESS: all   # its port is published on loopback only
 
 services:
   broker-1:

@@ -1,7 +1,7 @@
 # DistributedLog in a container: the two programs, the libraries they need and nothing else; no shell, not root.
 #
 #   docker build -t dlog -f deploy/docker/Dockerfile .
-#   docker run -p 9092:9092 -p 9644:9644 -v dlog:/data dlog
+#   docker run -p 9092:9092 -p 127.0.0.1:9644:9644 -e DLOG_CONSOLE_ACCESS=all -v dlog:/data dlog
 #   docker exec CONTAINER dlog topic list
 #
 # Settings are environment variables: DLOG_LOG_RETENTION_MS is log.retention.ms.

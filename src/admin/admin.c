@@ -191,6 +191,8 @@ static enum err listener_open_http(struct admin *a, const struct admin_options *
         .routes = ROUTES,
         .route_count = sizeof(ROUTES) / sizeof(ROUTES[0]),
         .ctx = a,
+        .handle_other = options->handle_other,
+        .other_ctx = options->other_ctx,
         .guard = tls_guards_find(options->guards, at->name),
     };
     struct net_endpoint endpoint = {.port = at->port};

@@ -7,6 +7,8 @@
 
 struct broker;
 struct config;
+struct http_reply;
+struct http_request;
 struct loop;
 struct controller;
 struct tls_guards;
@@ -30,6 +32,10 @@ struct admin_options {
     struct controller *controller;
     struct trace *trace;       /* may be NULL */
     struct tls_guards *guards; /* NULL: all listeners are plain */
+
+    /* Takes all other paths; may be NULL. */
+    void (*handle_other)(void *ctx, const struct http_request *request, struct http_reply *reply);
+    void *other_ctx;
 };
 
 /*

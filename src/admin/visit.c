@@ -68,6 +68,7 @@ void admin_visit_start(struct admin_visit *v, const struct http_request *request
                                      .guard = http_reply_guard(reply),
                                      .mechanism = "Basic",
                                      .peer = v->peer,
+                                     .is_repeated = true,
                                      .done = on_verdict};
     if (tls_guard_wants_login(v->login.guard)) {
         v->parsed =

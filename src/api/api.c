@@ -287,6 +287,10 @@ enum err api_open(const struct api_options *options, struct api **api_out, struc
     enum err e = config_listeners_parse(config_text(options->config, CONFIG_GRPC_LISTENERS),
                                         listeners, &count, report);
 
+    /* Where every Kafka client has to say who it is, no door stands open that nobody asked for. */
+    if (config_source(options->config, CONFIG_GRPC_LISTENERS) == CONFIG_SOURCE_DEFAULT &&
+        broker_listener_count(options->broker) > 0 && !broker_takes_strangers(options->broker))
+        count = 0;
     if (e != E_OK || count == 0) {
         *api_out = NULL;
         return e;

@@ -322,6 +322,7 @@ enum err broker_listen(struct broker *b, struct report *report)
         e = listener_bind(b, &wanted[i], listener);
         if (e == E_OK) {
             broker_warn_if_open(b, &listener->at, listener->guard);
+            b->takes_strangers |= !listener->is_door && !tls_guard_knows_all(listener->guard);
             b->listener_count++;
         } else if (e == E_INVAL && named_port(b, wanted[i].name) != 0) {
             e = E_OK; /* another address of it works */
@@ -378,6 +379,16 @@ bool broker_endpoint(const struct broker *broker, const struct meta_broker *b,
 bool broker_is_ready(const struct broker *b)
 {
     return atomic_load_explicit(&b->is_ready, memory_order_acquire);
+}
+
+bool broker_is_serving(const struct broker *b)
+{
+    return broker_is_ready(b) && !atomic_load_explicit(&b->is_stopping, memory_order_relaxed);
+}
+
+bool broker_takes_strangers(const struct broker *b)
+{
+    return b->takes_strangers;
 }
 
 /* News from a shard, carried to shard 0's loop. */

@@ -90,6 +90,12 @@ NODISCARD enum err broker_reload(struct broker *broker, const struct config *con
 /* Every shard has seen the metadata that was there at start: it can serve. */
 bool broker_is_ready(const struct broker *broker);
 
+/* Any thread: it is ready, and does not stop yet. */
+bool broker_is_serving(const struct broker *broker);
+
+/* Any thread, after broker_listen(): does a listener serve Kafka clients that it does not know? */
+bool broker_takes_strangers(const struct broker *broker);
+
 /* Any thread: can it serve? NULL: yes; else why not, in a few words. */
 const char *broker_unready_text(const struct broker *broker);
 

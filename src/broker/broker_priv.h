@@ -46,8 +46,9 @@ struct broker {
     struct broker_shard *door; /* for the nodes of the quorum (door_priv.h); NULL: none */
     struct broker_listener listeners[BROKER_LISTENERS_MAX];
     size_t listener_count;
-    int next_shard;              /* for the next connection */
-    int64_t connections_max;     /* max.connections */
+    bool takes_strangers;    /* one of them, for clients, asks for no login and no certificate */
+    int next_shard;          /* for the next connection */
+    int64_t connections_max; /* max.connections */
     _Atomic int64_t connections; /* open ones, of all shards */
     struct broker_quotas *quotas;
     struct broker_peers peers;       /* shard 0's loop, by which connections are counted */

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/bytes.h"
+#include "base/hash.h"
 #include "base/mem.h"
 #include "broker/audit_priv.h"
 #include "broker/broker_priv.h"
@@ -15,7 +16,7 @@
 #include "os/thread.h"
 #include "tls/guard.h"
 
-enum { KNOWN_MAX = 1024, MARK_SIZE = 32, CREDENTIALS_MAX = 2 };
+enum { KNOWN_MAX = 1024, AUDITED_MAX = 256, MARK_SIZE = 32, CREDENTIALS_MAX = 2 };
 
 /* A password, and the credentials of its user; an unknown user has a stand-in. */
 struct trial {
@@ -38,6 +39,7 @@ struct broker_logins {
     struct loop_task task;
     uint8_t secret[MARK_SIZE];
     uint8_t known[KNOWN_MAX][MARK_SIZE]; /* marks of trials that succeeded */
+    uint64_t audited[AUDITED_MAX]; /* hashes of the connections and users of repeated logins */
 };
 
 static struct broker_shard *shard_at(const struct broker_login *login)
@@ -77,6 +79,21 @@ static void on_time(struct loop_timer *timer)
     login->done(login, login->is_in);
 }
 
+/* Has this user just logged in on this very connection? */
+static bool was_audited(const struct broker_login *login)
+{
+    struct broker_logins *all = shard_at(login)->logins;
+    uint64_t seed, hash;
+    bool is_there;
+
+    memcpy(&seed, all->secret, sizeof(seed));
+    hash =
+        hash_bytes(slice_of_text(login->peer), hash_bytes(slice_of_text(login->given.user), seed));
+    is_there = all->audited[hash % AUDITED_MAX] == hash;
+    all->audited[hash % AUDITED_MAX] = hash;
+    return is_there;
+}
+
 static void conclude(struct broker_login *login, const char *refusal)
 {
     struct broker_shard *shard = shard_at(login);
@@ -86,11 +103,12 @@ static void conclude(struct broker_login *login, const char *refusal)
     login->is_in = refusal == NULL;
     if (login->is_in)
         snprintf(login->principal, sizeof(login->principal), "User:%s", login->given.user);
-    audit_login(shard, &(struct audit_login){.peer = login->peer,
-                                             .listener = tls_guard_listener(login->guard),
-                                             .mechanism = login->mechanism,
-                                             .user = login->given.user,
-                                             .refusal = refusal});
+    if (!login->is_in || !login->is_repeated || !was_audited(login))
+        audit_login(shard, &(struct audit_login){.peer = login->peer,
+                                                 .listener = tls_guard_listener(login->guard),
+                                                 .mechanism = login->mechanism,
+                                                 .user = login->given.user,
+                                                 .refusal = refusal});
     login->timer.fire = on_time;
     loop_timer_start(shard->loop, &login->timer, login->begun_ms + delay_ms);
 }

@@ -31,6 +31,7 @@ struct broker_login {
     const struct tls_guard *guard; /* of the listener */
     const char *mechanism;         /* for the audit: "PLAIN", "Basic"; a constant */
     const char *peer;              /* borrowed */
+    bool is_repeated;              /* with each request of its connection: one success is audited */
     struct sasl_password given;    /* the password is wiped when it is not needed any more */
 
     /* Once, and never inside the functions below. */

@@ -116,8 +116,16 @@ X(ADVERTISED_LISTENERS, "advertised.listeners", CONFIG_LISTENER_LIST, NULL, 0, 0
   "names an address that the client can reach, and a broker of a cluster names localhost.") \
 X(HTTP_LISTENERS, "http.listeners", CONFIG_LISTENER_LIST, "127.0.0.1:9644,[::1]:9644", 0, 0, \
   NULL, CONFIG_B, \
-  "Where HTTP is served (metrics, health): host:port, or https://host:port with TLS; empty: " \
-  "nowhere.") \
+  "Where HTTP is served (console, metrics, health): host:port, or https://host:port with TLS; " \
+  "empty: nowhere.") \
+X(CONSOLE_ACCESS, "console.access", CONFIG_ENUM, "local", 0, 0, "off|local|all", CONFIG_B, \
+  "Who may use the web console. local: users who log in or show a certificate, and browsers on " \
+  "this machine while Kafka clients need no login; all: everyone who reaches http.listeners.") \
+X(CONSOLE_READ_ONLY, "console.read.only", CONFIG_BOOL, "false", 0, 0, NULL, CONFIG_B, \
+  "The web console only shows: it sends no records and changes nothing.") \
+X(CONSOLE_HOSTS, "console.hosts", CONFIG_LIST, "", 0, 0, NULL, CONFIG_B, \
+  "Host names under which browsers reach the web console without TLS, beside localhost, IP " \
+  "addresses and those of advertised.listeners.") \
 X(METRICS_NAMES, "metrics.names.max", CONFIG_INT, "1000", 0, 1000000, NULL, CONFIG_B, \
   "Topics, and pairs of group and topic, that /metrics names; more are only counted.") \
 X(GRPC_LISTENERS, "grpc.listeners", CONFIG_LISTENER_LIST, "127.0.0.1:9095,[::1]:9095", 0, 0, \

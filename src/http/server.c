@@ -14,7 +14,13 @@
  * a peer that pipelines costs no more than one that does not.
  */
 
-enum { CONNECTIONS_MAX = 256, IDLE_TIMEOUT_MS = 60000, HEAD_OUT_MAX = 1024, FIELDS_MAX = 256 };
+enum {
+    CONNECTIONS_MAX = 256,
+    IDLE_TIMEOUT_MS = 60000,
+    HEAD_OUT_MAX = 2048,
+    FIELDS_MAX = 256,
+    REPLY_FIELDS_MAX = 4
+};
 
 struct http_server {
     struct loop *loop;
@@ -31,6 +37,8 @@ struct http_reply {
     struct http_server *server; /* NULL once the connection has gone */
     struct conn *conn;
     struct list_node node;
+    const char *fields[REPLY_FIELDS_MAX]; /* of http_reply_add_fields() */
+    size_t field_count;
     bool is_pending;   /* a handler holds this */
     bool is_leaving;   /* and is counted as such */
     bool is_streaming; /* http_reply_begin was called */
@@ -69,6 +77,8 @@ static const char *reason(enum http_status status)
         return "URI Too Long";
     case HTTP_EXPECTATION_FAILED:
         return "Expectation Failed";
+    case HTTP_TOO_MANY_REQUESTS:
+        return "Too Many Requests";
     case HTTP_HEAD_TOO_LARGE:
         return "Request Header Fields Too Large";
     case HTTP_INTERNAL_ERROR:
@@ -96,10 +106,17 @@ static void send_head(struct http_reply *reply, enum http_status status, const c
                    "%s%s%s"
                    "%s"
                    "Cache-Control: no-store\r\n"
-                   "%s\r\n",
+                   "%s",
                    (int)status, reason(status), content_type == NULL ? "" : "Content-Type: ",
                    content_type == NULL ? "" : content_type, content_type == NULL ? "" : "\r\n",
                    framing, reply->is_kept_alive ? "" : "Connection: close\r\n");
+    for (size_t i = 0; i < reply->field_count && e == E_OK; i++)
+        e = buf_printf(&head, "%s", reply->fields[i]);
+    if (e == E_OK)
+        e = buf_printf(&head, "%s\r\n",
+                       status == HTTP_UNAUTHORIZED
+                           ? "WWW-Authenticate: Basic realm=\"dlogd\", charset=\"UTF-8\"\r\n"
+                           : "");
     if (e != E_OK) {
         buf_release(&head);
         conn_close(reply->conn);
@@ -122,6 +139,7 @@ static void finish(struct http_reply *reply)
     assert(reply->is_pending);
     reply->is_pending = false;
     reply->is_streaming = false;
+    reply->field_count = 0;
     if (reply->conn == NULL) {
         mem_free(reply);
         return;
@@ -229,6 +247,8 @@ static void dispatch(struct http_reply *session, const struct http_request *requ
     }
     if (is_found)
         refuse_method(session, request->path);
+    else if (o->handle_other != NULL)
+        o->handle_other(o->other_ctx, request, session);
     else
         send_text(session, HTTP_NOT_FOUND, reason(HTTP_NOT_FOUND), "");
 }
@@ -271,6 +291,12 @@ static const struct conn_events EVENTS = {.on_data = on_data, .on_close = on_clo
 
 /* Replies. */
 
+void http_reply_add_fields(struct http_reply *reply, const char *fields)
+{
+    assert(reply->field_count < REPLY_FIELDS_MAX);
+    reply->fields[reply->field_count++] = fields;
+}
+
 void http_reply_send(struct http_reply *reply, enum http_status status, const char *content_type,
                      struct buf *body)
 {
@@ -292,10 +318,7 @@ void http_reply_send(struct http_reply *reply, enum http_status status, const ch
 
 void http_reply_send_text(struct http_reply *reply, enum http_status status, const char *text)
 {
-    send_text(reply, status, text,
-              status == HTTP_UNAUTHORIZED
-                  ? "WWW-Authenticate: Basic realm=\"dlogd\", charset=\"UTF-8\"\r\n"
-                  : "");
+    send_text(reply, status, text, "");
 }
 
 void http_reply_begin(struct http_reply *reply, enum http_status status, const char *content_type)

@@ -41,7 +41,10 @@ struct http_route {
 struct http_options {
     const struct http_route *routes; /* borrowed until http_server_close */
     size_t route_count;
-    void *ctx;               /* for the handlers */
+    void *ctx; /* for the handlers */
+    /* Takes the paths that no route has; NULL: they are not found. */
+    void (*handle_other)(void *ctx, const struct http_request *request, struct http_reply *reply);
+    void *other_ctx;
     size_t connections_max;  /* for one more an idle one goes, or it does itself; 0: 256 */
     int64_t idle_timeout_ms; /* 0: 60 s */
     struct tls_guard *guard; /* NULL: plain; borrowed until http_server_close */
@@ -56,14 +59,18 @@ uint16_t http_server_port(const struct http_server *server);
 /* Stops listening and closes its connections in the next turn. NULL is fine. */
 void http_server_close(struct http_server *server);
 
+/* Whole header lines for this answer, as a constant; a few times at most. */
+void http_reply_add_fields(struct http_reply *reply, const char *fields);
+
 /*
- * The whole answer. Takes the memory of `body` and leaves it empty; NULL: no
- * body. `content_type` is a constant such as "application/json".
+ * The whole answer. HTTP_UNAUTHORIZED asks the client for a login by Basic. Takes the memory of
+ * `body` and leaves it empty; NULL: no body. `content_type` is a constant such as
+ * "application/json".
  */
 void http_reply_send(struct http_reply *reply, enum http_status status, const char *content_type,
                      struct buf *body);
 
-/* The same with text that is copied. HTTP_UNAUTHORIZED asks the client for a login by Basic. */
+/* The same with text that is copied. */
 void http_reply_send_text(struct http_reply *reply, enum http_status status, const char *text);
 
 /*

@@ -10,6 +10,7 @@
 #include "broker/broker.h"
 #include "config/config.h"
 #include "config/listener.h"
+#include "console/console.h"
 #include "controller/controller.h"
 #include "main/check.h"
 #include "main/watch.h"
@@ -63,6 +64,7 @@ struct node {
     struct broker *broker;
     struct node_watch *watch;
     struct admin *admin;
+    struct console *console;    /* NULL: it is off */
     struct api *api;            /* NULL: gRPC is off */
     struct loop_timer patience; /* controller's loop */
     struct loop_timer look;     /* for new certificates, on the same */
@@ -302,7 +304,12 @@ static enum err doors_open(struct node *n, struct report *report)
     admin_options.broker = n->broker;
     admin_options.controller = n->controller;
     api_options.broker = n->broker;
-    e = admin_open(&admin_options, &n->admin, report);
+    e = console_open(&(struct console_options){n->controller_loop, n->config, n->broker},
+                     &n->console);
+    admin_options.handle_other = n->console == NULL ? NULL : console_handle;
+    admin_options.other_ctx = n->console;
+    if (e == E_OK)
+        e = admin_open(&admin_options, &n->admin, report);
     return e == E_OK ? api_open(&api_options, &n->api, report) : e;
 }
 
@@ -511,6 +518,7 @@ void node_close(struct node *n)
     if (n->look.is_started)
         loop_timer_stop(n->controller_loop, &n->look);
     node_watch_close(n->watch);
+    console_close(n->console);
     admin_close(n->admin);
     api_close(n->api);
     broker_close(n->broker);
@@ -577,6 +585,9 @@ enum err node_describe(const struct node *n, const char *client, struct buf *out
     if (e == E_OK)
         e = buf_printf(out, "  Kafka clients  %.*s:%u\n", (int)first.host.size,
                        (const char *)first.host.at, first.port);
+    if (e == E_OK && admin_port(n->admin) != 0 && n->console != NULL)
+        e = buf_printf(out, "  console        %s://localhost:%u\n", http_scheme(n),
+                       admin_port(n->admin));
     if (e == E_OK && admin_port(n->admin) != 0)
         e = buf_printf(out, "  HTTP           %s://localhost:%u/metrics and /healthz\n",
                        http_scheme(n), admin_port(n->admin));

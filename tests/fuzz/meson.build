@@ -39,6 +39,9 @@ endforeach
 if 'sasl' in module_deps
   fuzz_targets += {'name': 'login', 'deps': [module_deps['sasl']]}
 endif
+if 'console' in module_deps
+  fuzz_targets += {'name': 'console', 'deps': [module_deps['console']]}
+endif
 foreach name : ['image', 'subscription']
   if 'meta' in module_deps
     fuzz_targets += {'name': name, 'deps': [module_deps['meta']]}

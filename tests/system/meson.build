@@ -6,6 +6,7 @@ if 'main' in module_deps
   foreach name, seconds : {'start': 120, 'settings': 120, 'abuse': 240, 'bytes': 600, 'compact': 240,
                             'disk': 300, 'exactly_once': 300, 'txn_failover': 300, 'txn_errors': 120,
                             'groups': 300, 'consumer_groups': 300, 'rights': 120, 'rights_apis': 300, 'login': 300,
+                            'console': 600, 'console_api': 300,
                             'group_chaos': 300, 'group_cluster': 240, 'group_abuse': 240,
                             'records': 120, 'configs': 120, 'metrics': 240, 'watch': 240, 'logs': 120, 'grpc': 300,
                             'grpc_abuse': 240, 'grpc_cluster': 300,
