@@ -73,8 +73,9 @@ def fill(args, tool):
         subprocess.run([*dlog, "topic", "create", "orders", "-p", "1"], check=True, capture_output=True)
         for first in range(0, RECORDS, 100):
             lines = "".join(f"key{i}:value {i} {'x' * (i % 40)}\n" for i in range(first, first + 100))
-            subprocess.run([*dlog, "produce", "orders", "--key-separator", ":", "-H", "h=1"], check=True,
-                           input=lines.encode(), capture_output=True)
+            subprocess.run([*dlog, "produce", "orders", "--key-separator", ":", "-H", "h=1",
+                            "-X", "linger.ms=10000"],       # one batch, also on a busy machine
+                           check=True, input=lines.encode(), capture_output=True)
         live = tool.run("verify", "-j", os.path.join(node.data, "orders-0"))
         require(json.loads(live)["end_offset"] == RECORDS, "verify while the broker runs")
         require(len(tool.run("dump", os.path.join(node.data, "orders-0")).splitlines()) == 30, "dump meanwhile")
