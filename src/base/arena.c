@@ -56,7 +56,8 @@ void arena_clear(struct arena *a)
     a->total = kept == NULL ? 0 : kept->size;
 }
 
-static enum err block_add(struct arena *a, size_t size)
+/* Out of line, so that an allocation that fits saves no registers. */
+static __attribute__((noinline)) enum err block_add(struct arena *a, size_t size)
 {
     size_t wanted = a->total < BLOCK_SIZE_MIN ? BLOCK_SIZE_MIN : a->total;
     size_t left = a->max - a->total;
@@ -80,7 +81,7 @@ static enum err block_add(struct arena *a, size_t size)
 }
 
 /* arena_alloc(), with whatever the memory has held. */
-static void *take(struct arena *a, size_t size)
+static inline void *take(struct arena *a, size_t size)
 {
     size_t rounded = (size + alignof(max_align_t) - 1) & ~(alignof(max_align_t) - 1);
     uint8_t *at;

@@ -81,7 +81,7 @@ static void *node_new(size_t size, struct parts *parts, size_t text_size, uint8_
 
 static int32_t id_at(const struct vec *nodes, size_t index)
 {
-    return **(int32_t **)vec_at(nodes, index);
+    return *((int32_t *const *)nodes->at)[index];
 }
 
 /* Index of the first one whose id is not below `id`. */
