@@ -77,7 +77,9 @@ int cli_failed(const struct cli *cli, enum err e, struct report *report);
 /* For one of Kafka's error codes that says that a right is missing: what to do. Else NULL. */
 const char *cli_refusal_text(int code);
 
-int64_t cli_now_ms(void); /* monotonic */
+/* The monotonic clock. */
+int64_t cli_now_ns(void);
+int64_t cli_now_ms(void);
 void cli_sleep_ms(int64_t ms);
 
 /*

@@ -3,26 +3,17 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
 #include "base/jsonw.h"
 #include "cli/cli.h"
 
 enum { TELL_NS = 500 * 1000 * 1000, NS_PER_S = 1000000000, TEXT_MAX = 1 << 16 };
 
-int64_t cli_bench_now_ns(void)
-{
-    struct timespec now;
-
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    return (int64_t)now.tv_sec * NS_PER_S + now.tv_nsec;
-}
-
 void cli_bench_begin(struct cli_bench *b, struct cli *cli)
 {
     memset(b, 0, sizeof(*b));
     b->cli = cli;
-    b->began_ns = cli_bench_now_ns();
+    b->began_ns = cli_now_ns();
     b->told_ns = b->began_ns;
 }
 
@@ -45,7 +36,7 @@ void cli_bench_tell(struct cli_bench *b)
 
     if (!b->cli->err_terminal)
         return;
-    now_ns = cli_bench_now_ns();
+    now_ns = cli_now_ns();
     if (now_ns - b->told_ns < TELL_NS)
         return;
     seconds = (double)(now_ns - b->told_ns) / NS_PER_S;
@@ -110,7 +101,7 @@ static enum err print_json(const struct cli_bench *b, double seconds)
 
 int cli_bench_print(struct cli_bench *b, const char *what)
 {
-    double seconds = (double)(cli_bench_now_ns() - b->began_ns) / NS_PER_S;
+    double seconds = (double)(cli_now_ns() - b->began_ns) / NS_PER_S;
     struct report report = {0};
 
     if (b->cli->err_terminal)

@@ -25,8 +25,6 @@ struct cli_bench {
     int64_t told_records; /* at the last line */
 };
 
-int64_t cli_bench_now_ns(void);
-
 void cli_bench_begin(struct cli_bench *b, struct cli *cli);
 void cli_bench_count(struct cli_bench *b, int64_t bytes);
 void cli_bench_latency(struct cli_bench *b, int64_t ns);

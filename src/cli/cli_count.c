@@ -1,7 +1,6 @@
 #include "cli/cli_count.h"
 
 #include <stdio.h>
-#include <time.h>
 
 #include "cli/cli.h"
 #include "cli/cli_show.h"
@@ -11,13 +10,11 @@ enum { FIRST_MS = 1000, AGAIN_MS = 200 };
 void cli_count_tell(struct cli_count *c, uint64_t records, int64_t part, int64_t whole)
 {
     char what[CLI_SHOW_SIZE];
-    struct timespec now;
     int64_t now_ms;
 
     if (c->cli == NULL || !c->cli->err_terminal)
         return;
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    now_ms = (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
+    now_ms = cli_now_ms();
     if (c->next_ms == 0)
         c->next_ms = now_ms + FIRST_MS;
     if (now_ms < c->next_ms)

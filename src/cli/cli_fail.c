@@ -71,12 +71,17 @@ const char *cli_refusal_text(int code)
     return NULL;
 }
 
-int64_t cli_now_ms(void)
+int64_t cli_now_ns(void)
 {
     struct timespec now;
 
     clock_gettime(CLOCK_MONOTONIC, &now);
-    return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
+    return (int64_t)now.tv_sec * 1000000000 + now.tv_nsec;
+}
+
+int64_t cli_now_ms(void)
+{
+    return cli_now_ns() / 1000000;
 }
 
 void cli_sleep_ms(int64_t ms)

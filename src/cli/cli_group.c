@@ -195,11 +195,8 @@ static int by_place(const void *a, const void *b)
 {
     const struct cli_group_part *left = a;
     const struct cli_group_part *right = b;
-    size_t size = left->topic.size < right->topic.size ? left->topic.size : right->topic.size;
-    int order = memcmp(left->topic.at, right->topic.at, size);
+    int order = slice_compare(left->topic, right->topic);
 
-    if (order == 0)
-        order = (left->topic.size > right->topic.size) - (left->topic.size < right->topic.size);
     return order != 0 ? order
                       : (left->partition > right->partition) - (left->partition < right->partition);
 }

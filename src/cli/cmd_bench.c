@@ -142,7 +142,7 @@ static void on_delivery(void *ctx, const rd_kafka_message_t *message)
         return;
     }
     cli_bench_count(&r->bench, (int64_t)message->len);
-    cli_bench_latency(&r->bench, cli_bench_now_ns() - sent_ns);
+    cli_bench_latency(&r->bench, cli_now_ns() - sent_ns);
 }
 
 /* Values that do not compress to nothing, and are the same in every run. */
@@ -164,8 +164,8 @@ static void pace(struct run *r, int64_t i)
     if (r->rate == 0)
         return;
     due_ns = r->bench.began_ns + (int64_t)((double)i / (double)r->rate * NS_PER_S);
-    while (cli_bench_now_ns() < due_ns && !cli_stop_is_asked(&r->stop)) {
-        int64_t left_ms = (due_ns - cli_bench_now_ns()) / NS_PER_MS;
+    while (cli_now_ns() < due_ns && !cli_stop_is_asked(&r->stop)) {
+        int64_t left_ms = (due_ns - cli_now_ns()) / NS_PER_MS;
 
         rd_kafka_poll(cli_client_handle(r->client), left_ms > 0 ? (int)left_ms : 0);
     }
@@ -179,7 +179,7 @@ static enum err produce_all(struct run *r, struct report *report)
     while (sent < r->records && !cli_stop_is_asked(&r->stop)) {
         pace(r, sent);
         if (rd_kafka_produce(r->topic, RD_KAFKA_PARTITION_UA, RD_KAFKA_MSG_F_COPY, r->value,
-                             (size_t)r->size, NULL, 0, (void *)(intptr_t)cli_bench_now_ns()) == 0) {
+                             (size_t)r->size, NULL, 0, (void *)(intptr_t)cli_now_ns()) == 0) {
             sent++;
         } else if (rd_kafka_last_error() != RD_KAFKA_RESP_ERR__QUEUE_FULL) {
             report_set(report, "produce: %s", cli_client_error_text(rd_kafka_last_error()));
@@ -391,7 +391,7 @@ static void latency_take(struct run *r, const rd_kafka_message_t *message)
     if (sent_ns < r->bench.began_ns) /* of another run */
         return;
     cli_bench_count(&r->bench, (int64_t)message->len);
-    cli_bench_latency(&r->bench, cli_bench_now_ns() - sent_ns);
+    cli_bench_latency(&r->bench, cli_now_ns() - sent_ns);
 }
 
 static void latency_read(struct run *r, rd_kafka_queue_t *queue, int wait_ms)
@@ -419,7 +419,7 @@ static enum err latency_all(struct run *r, struct run *sender, rd_kafka_queue_t 
         int64_t due_ns = r->bench.began_ns + (int64_t)((double)i / (double)r->rate * NS_PER_S);
         int64_t now_ns;
 
-        while ((now_ns = cli_bench_now_ns()) < due_ns)
+        while ((now_ns = cli_now_ns()) < due_ns)
             latency_read(r, queue, (int)((due_ns - now_ns) / NS_PER_MS));
         memcpy(sender->value, &now_ns, sizeof(now_ns));
         if (rd_kafka_produce(sender->topic, RD_KAFKA_PARTITION_UA, RD_KAFKA_MSG_F_COPY,
@@ -431,8 +431,8 @@ static enum err latency_all(struct run *r, struct run *sender, rd_kafka_queue_t 
         latency_read(r, queue, 0);
     }
     cli_stop_again(&r->stop);
-    end_ns = cli_bench_now_ns() + (int64_t)LAST_MS * NS_PER_MS;
-    while (r->bench.records + sender->bench.failed < count && cli_bench_now_ns() < end_ns &&
+    end_ns = cli_now_ns() + (int64_t)LAST_MS * NS_PER_MS;
+    while (r->bench.records + sender->bench.failed < count && cli_now_ns() < end_ns &&
            !cli_stop_is_asked(&r->stop)) {
         rd_kafka_poll(cli_client_handle(sender->client), 0);
         latency_read(r, queue, WAIT_MS);

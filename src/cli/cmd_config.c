@@ -19,8 +19,6 @@
  * dlog config describe, alter; dlog topic alter.
  */
 enum {
-    RESOURCE_TOPIC = 2,
-    RESOURCE_BROKER = 4,
     RESOURCE_CLIENT_METRICS = 16,
     RESOURCE_GROUP = 32,
     SOURCE_DEFAULT = 5,
@@ -43,9 +41,9 @@ static enum err resource_read(const struct cli *cli, struct resource *out, struc
     const char *name = cli_args_word_count(cli->args) > 1 ? cli_args_word(cli->args, 1) : "";
 
     if (strcmp(kind, "topic") == 0)
-        out->type = RESOURCE_TOPIC;
+        out->type = CLI_RESOURCE_TOPIC;
     else if (strcmp(kind, "broker") == 0)
-        out->type = RESOURCE_BROKER;
+        out->type = CLI_RESOURCE_BROKER;
     else if (strcmp(kind, "group") == 0)
         out->type = RESOURCE_GROUP;
     else if (strcmp(kind, "client-metrics") == 0)
@@ -57,7 +55,7 @@ static enum err resource_read(const struct cli *cli, struct resource *out, struc
                    kind);
     out->name = slice_of_text(name);
     out->cli = cli;
-    if (report->text[0] == 0 && name[0] == 0 && out->type != RESOURCE_BROKER)
+    if (report->text[0] == 0 && name[0] == 0 && out->type != CLI_RESOURCE_BROKER)
         report_set(report, "%s: NAME is missing", kind);
     return report->text[0] == 0 ? E_OK : E_INVAL;
 }
@@ -94,11 +92,8 @@ static int by_name(const void *a, const void *b)
 {
     const struct wire_describe_configs_response_describe_configs_resource_result *left = a;
     const struct wire_describe_configs_response_describe_configs_resource_result *right = b;
-    size_t size = left->name.size < right->name.size ? left->name.size : right->name.size;
-    int order = memcmp(left->name.at, right->name.at, size);
 
-    return order != 0 ? order
-                      : (left->name.size > right->name.size) - (left->name.size < right->name.size);
+    return slice_compare(left->name, right->name);
 }
 
 static int describe_print(const struct cli *cli,
@@ -272,7 +267,7 @@ static enum err alter_send(struct alter *a, struct cli_link *link, struct report
 /* A broker keeps every name that a client sets, as Kafka does: a mistyped one looks like done. */
 static void unused_warn(const struct alter *a)
 {
-    for (int32_t i = 0; i < a->count && a->resource.type == RESOURCE_BROKER; i++) {
+    for (int32_t i = 0; i < a->count && a->resource.type == CLI_RESOURCE_BROKER; i++) {
         struct slice name = a->configs[i].name;
         const char *nearest = config_nearest(name, CONFIG_BROKER);
         struct report why = {0};
@@ -339,7 +334,7 @@ static int topic_alter_run(struct cli *cli)
 {
     struct alter a = {
         .cli = cli,
-        .resource = {cli, RESOURCE_TOPIC, slice_of_text(cli_args_word(cli->args, 0))},
+        .resource = {cli, CLI_RESOURCE_TOPIC, slice_of_text(cli_args_word(cli->args, 0))},
     };
     struct report report = {0};
 

@@ -1,5 +1,4 @@
 #include <string.h>
-#include <time.h>
 
 #include "base/mem.h"
 #include "base/vec.h"
@@ -80,14 +79,6 @@ struct consume {
     int64_t whole;    /* records to come, at most; 0: not known */
     int64_t heard_ms; /* when something last came */
 };
-
-static int64_t clock_ms(clockid_t clock)
-{
-    struct timespec now;
-
-    clock_gettime(clock, &now);
-    return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
-}
 
 static enum err options_read(struct consume *c, struct report *report)
 {
@@ -317,7 +308,7 @@ static enum err batch_take(struct consume *c, rd_kafka_message_t **messages, str
     }
     rd_kafka_poll(cli_client_handle(c->client), 0);
     if (count > 0) {
-        c->heard_ms = clock_ms(CLOCK_MONOTONIC);
+        c->heard_ms = cli_now_ms();
         cli_client_is_up(c->client);
     }
     fwrite(c->out.at, 1, c->out.size, c->cli->out);
@@ -332,7 +323,7 @@ static enum err batches_take(struct consume *c, struct report *report)
     rd_kafka_message_t **messages = mem_must_alloc(BATCH_COUNT * sizeof(rd_kafka_message_t *));
     enum err e = E_OK;
 
-    c->heard_ms = clock_ms(CLOCK_MONOTONIC);
+    c->heard_ms = cli_now_ms();
     if (!c->cli->out_terminal) /* there one sees the records */
         c->progress = (struct cli_count){.cli = c->cli, .what = c->name};
     for (size_t i = 0; i < c->parts.count && !c->wish.follow; i++) {
@@ -344,7 +335,7 @@ static enum err batches_take(struct consume *c, struct report *report)
            !cli_stop_is_asked(&c->stop)) {
         e = batch_take(c, messages, report);
         if (e == E_OK && !c->wish.follow && cli_client_is_down(c->client) &&
-            clock_ms(CLOCK_MONOTONIC) - c->heard_ms > LOST_MS_MAX) {
+            cli_now_ms() - c->heard_ms > LOST_MS_MAX) {
             report_set(report, "lost contact with %s after %lld records", c->cli->broker,
                        (long long)c->count);
             e = E_TIMEOUT;

@@ -1,5 +1,4 @@
 #include <stdlib.h>
-#include <string.h>
 
 #include "cli/cli.h"
 #include "cli/cli_cluster.h"
@@ -22,13 +21,8 @@ static int by_id(const void *a, const void *b)
 {
     const struct wire_list_groups_response_listed_group *left = a;
     const struct wire_list_groups_response_listed_group *right = b;
-    size_t size =
-        left->group_id.size < right->group_id.size ? left->group_id.size : right->group_id.size;
-    int order = memcmp(left->group_id.at, right->group_id.at, size);
 
-    return order != 0 ? order
-                      : (left->group_id.size > right->group_id.size) -
-                            (left->group_id.size < right->group_id.size);
+    return slice_compare(left->group_id, right->group_id);
 }
 
 struct listing {
@@ -63,20 +57,16 @@ static enum err list_broker(struct cli_cluster_round *round, struct cli_link *li
     return E_OK;
 }
 
-static int list_run(struct cli *cli)
+static int list_ask(struct cli *cli, struct cli_link *link)
 {
     static const struct cli_column COLUMNS[] = {
         {"GROUP", "group"}, {"STATE", "state"}, {"TYPE", "type"}, {"PROTOCOL", "protocol"}};
     struct listing listing = {.round.ask = list_broker};
-    struct cli_link *link = NULL;
     struct report report = {0};
     enum err e;
 
     cli_rows_init(&listing.rows, cli, COLUMNS, 4);
-    e = cli_link_open(cli, &link, &report);
-    if (e == E_OK)
-        e = cli_cluster_ask_all(cli, link, &listing.round, &report);
-    cli_link_close(link);
+    e = cli_cluster_ask_all(cli, link, &listing.round, &report);
     if (e == E_OK)
         return cli_rows_print(&listing.rows);
     cli_rows_release(&listing.rows);
@@ -91,7 +81,7 @@ const struct cli_command cli_group_list = {
     .notes = "Examples:\n"
              "  dlog group list\n",
     .options = cli_rows_options,
-    .run = list_run,
+    .ask = list_ask,
 };
 
 /* ---- delete ---- */

@@ -86,11 +86,11 @@ struct probe {
     char why[200];       /* of the last failure */
 };
 
-static int64_t clock_ns(clockid_t clock)
+static int64_t wall_ns(void)
 {
     struct timespec now;
 
-    clock_gettime(clock, &now);
+    clock_gettime(CLOCK_REALTIME, &now);
     return (int64_t)now.tv_sec * 1000000000 + now.tv_nsec;
 }
 
@@ -199,7 +199,7 @@ static enum err batch_make(const char *value, struct buf *out)
 {
     struct batch_options options = batch_options_init(0);
     struct batch_builder builder;
-    struct record_draft draft = {.timestamp_ms = clock_ns(CLOCK_REALTIME) / 1000000,
+    struct record_draft draft = {.timestamp_ms = wall_ns() / 1000000,
                                  .value = slice_of_text(value)};
     enum err e;
 
@@ -323,7 +323,7 @@ static enum err record_await(struct probe *p, const struct kept *kept, const cha
 {
     /* Once one is lost, nobody waits for the others. */
     int64_t wait_ms = p->lost > 0 ? 0 : READ_MS;
-    int64_t until_ns = clock_ns(CLOCK_MONOTONIC) + wait_ms * 1000000;
+    int64_t until_ns = cli_now_ns() + wait_ms * 1000000;
     enum err e;
 
     for (;;) {
@@ -335,8 +335,7 @@ static enum err record_await(struct probe *p, const struct kept *kept, const cha
         *report = why;
         if (e != E_OK && e != E_NOT_FOUND && e != E_CORRUPT && e != E_OUT_OF_RANGE)
             leader_drop(p);
-        if (e == E_OK || e == E_CORRUPT || clock_ns(CLOCK_MONOTONIC) >= until_ns ||
-            cli_stop_is_asked(&p->stop))
+        if (e == E_OK || e == E_CORRUPT || cli_now_ns() >= until_ns || cli_stop_is_asked(&p->stop))
             return e;
         if (e != E_NOT_FOUND) /* that has waited at the broker */
             cli_sleep_ms(TOPIC_WAIT_MS);
@@ -354,7 +353,7 @@ static void failed(struct probe *p, const struct report *report)
 static void probe_once(struct probe *p, int64_t number)
 {
     struct kept kept = {.partition = (int32_t)(number % p->partition_count), .number = number};
-    int64_t began_ns = clock_ns(CLOCK_MONOTONIC);
+    int64_t began_ns = cli_now_ns();
     struct report report = {0};
     char value[VALUE_MAX];
     enum err e = leader_find(p, kept.partition, &report);
@@ -368,7 +367,7 @@ static void probe_once(struct probe *p, int64_t number)
         return;
     }
     p->written++;
-    hist_record(&p->ack_us, (uint64_t)(clock_ns(CLOCK_MONOTONIC) - began_ns) / NS_PER_US);
+    hist_record(&p->ack_us, (uint64_t)(cli_now_ns() - began_ns) / NS_PER_US);
     e = p->kept.count < KEPT_MAX ? vec_push(&p->kept, &kept) : E_OK;
     if (e == E_OK)
         e = record_await(p, &kept, value, &report);
@@ -377,8 +376,8 @@ static void probe_once(struct probe *p, int64_t number)
         failed(p, &report);
         return;
     }
-    hist_record(&p->read_us, (uint64_t)(clock_ns(CLOCK_MONOTONIC) - began_ns) / NS_PER_US);
-    p->success_wall_ms = clock_ns(CLOCK_REALTIME) / 1000000;
+    hist_record(&p->read_us, (uint64_t)(cli_now_ns() - began_ns) / NS_PER_US);
+    p->success_wall_ms = wall_ns() / 1000000;
     cli_link_forget(p->leader);
 }
 
@@ -547,7 +546,7 @@ static enum err probe_open(struct probe *p, struct report *report)
         e = cli_args_i64(p->cli->args, "interval", interval_range, &p->interval_ms, report);
     if (cli_args_get(p->cli->args, "topic") != NULL)
         p->topic = cli_args_get(p->cli->args, "topic");
-    p->run = (uint64_t)clock_ns(CLOCK_REALTIME) ^ (uint64_t)getpid() << 48;
+    p->run = (uint64_t)wall_ns() ^ (uint64_t)getpid() << 48;
     if (e == E_OK)
         e = cli_link_open(p->cli, &p->link, report);
     if (e == E_OK)

@@ -3,7 +3,6 @@
 #include <poll.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "cli/cli.h"
@@ -469,19 +468,11 @@ static void summary_print(const struct produce *p, double seconds)
              (double)good / seconds, (double)p->record_bytes / MB / seconds);
 }
 
-static double now_s(void)
-{
-    struct timespec now;
-
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    return (double)now.tv_sec + (double)now.tv_nsec / 1e9;
-}
-
 /* Everything after the options are known to be right. */
 static int produce_all(struct produce *p, struct report *report)
 {
     struct stat file;
-    double began_s = now_s();
+    int64_t began_ns = cli_now_ns();
     enum err e = cli_stop_open(&p->stop);
     int code = CLI_DONE;
 
@@ -494,7 +485,7 @@ static int produce_all(struct produce *p, struct report *report)
         report_set(report, "signals: %s", err_text(e));
     flush(p);
     cli_count_end(&p->count);
-    summary_print(p, now_s() - began_s + 1e-9);
+    summary_print(p, (double)(cli_now_ns() - began_ns + 1) / 1e9);
     if (e != E_OK)
         code = cli_fail(p->cli, report);
     if (p->failed_count > 0)
