@@ -74,6 +74,7 @@ static enum err try_out(struct cli *cli, const char *name, struct report *report
 {
     enum err e = cli_profile_choose(cli, name, report);
 
+    cli->profile = NULL; /* it is not saved yet, so no error may advise to remove it */
     if (e == E_OK)
         e = cli_link_try(cli, report);
     if (e != E_OK)

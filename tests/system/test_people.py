@@ -205,7 +205,8 @@ def refusals(cluster, args):
         other.run("user", "list", "-b", f"127.0.0.1:{port + 1}", *clear, "-X", "sasl.mechanism=SCRAM-SHA-256")
     for command in "topic", "acl":
         has(other.run(command, "list", "-b", node.bootstrap, *login, code=USAGE), "DLOG_PASSWORD")
-    has(other.run("profile", "add", "x", "-b", node.bootstrap, "--user", "admin", "--ca", ca, data=b"no\n", code=FAILED), "not saved")
+    said = other.run("profile", "add", "x", "-b", node.bootstrap, "--user", "admin", "--ca", ca, data=b"no\n", code=FAILED)
+    require("not saved" in said and "remove profile" not in said, said)
     require(not os.path.exists(other.profiles), "it is saved")
     other.environment["DLOG_PASSWORD"] = cluster.admin.password
     for command in "topic", "acl":
