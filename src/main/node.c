@@ -537,19 +537,15 @@ int32_t node_id(const struct node *n)
     return controller_node_id(n->controller);
 }
 
-/* What a client has to be told to get in; "" when it need not. */
+/* What `dlog profile add` has to be told for a client to get in; "" when it needs no profile. */
 static const char *client_options(const struct node *n, const struct meta_endpoint *endpoint)
 {
-#define TRUST " -X ssl.ca.location=CA.pem"
-#define LOGIN " -X sasl.mechanism=PLAIN -X sasl.username=NAME -X sasl.password=PASSWORD"
     static const char *const OPTIONS[CONFIG_PROTOCOL_COUNT] = {
         [CONFIG_PLAINTEXT] = "",
-        [CONFIG_SSL] = " -X security.protocol=ssl" TRUST,
-        [CONFIG_SASL_PLAINTEXT] = " -X security.protocol=sasl_plaintext" LOGIN,
-        [CONFIG_SASL_SSL] = " -X security.protocol=sasl_ssl" TRUST LOGIN,
+        [CONFIG_SSL] = "--ca CA.pem",
+        [CONFIG_SASL_PLAINTEXT] = "--user USER -X security.protocol=sasl_plaintext",
+        [CONFIG_SASL_SSL] = "--user USER --ca CA.pem",
     };
-#undef LOGIN
-#undef TRUST
     char name[CONFIG_LISTENER_NAME_SIZE];
     enum config_protocol protocol;
 
@@ -595,13 +591,18 @@ enum err node_describe(const struct node *n, const char *client, struct buf *out
         e = buf_printf(out, "  gRPC           localhost:%u\n", api_port(n->api));
     for (size_t i = 0; e == E_OK && i < n->data_dir_count; i++)
         e = buf_printf(out, "  data           %s\n", n->data_dirs[i]);
+    if (e == E_OK && options[0] != '\0')
+        e = buf_printf(out,
+                       "Save how to connect, unless `dlog secure` has done it:\n"
+                       "  %s profile add NAME -b %.*s:%u %s\n",
+                       client, (int)first.host.size, (const char *)first.host.at, first.port,
+                       options);
     if (e == E_OK)
         e = buf_printf(out,
                        "Try in another terminal:\n"
-                       "  echo 'hello log' | %s -b %.*s:%u%s produce demo\n"
-                       "  %s -b %.*s:%u%s consume demo\n",
+                       "  echo 'hello log' | %s -b %.*s:%u produce demo\n"
+                       "  %s -b %.*s:%u consume demo\n",
                        client, (int)first.host.size, (const char *)first.host.at, first.port,
-                       options, client, (int)first.host.size, (const char *)first.host.at,
-                       first.port, options);
+                       client, (int)first.host.size, (const char *)first.host.at, first.port);
     return e;
 }

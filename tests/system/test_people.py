@@ -3,7 +3,7 @@
 
     test_people.py PROGRAM --dlog DLOG
 """
-import json, os, pty, select, shutil, signal, socket, ssl, stat, subprocess, sys, termios, time
+import json, os, pty, re, select, shutil, signal, socket, ssl, stat, subprocess, sys, termios, time
 
 from common import Node, Tap, arguments, port_free, require
 from lib import folder
@@ -212,6 +212,17 @@ def refusals(cluster, args):
     for command in "topic", "acl":
         other.run(command, "list", "-b", node.bootstrap, *login)
 
+def banner(cluster, args):
+    """The lines that a secure node prints at its start work, and none has a password."""
+    other = Home(args.dlog, os.path.join(cluster.directory, "banner"))
+    filled = {"NAME": "mine", "USER": "admin", "CA.pem": cluster.admin.ca}
+    lines = re.findall(r"^  .*dlog ((?:profile add|-b) .*)$", cluster.nodes[1].output(10 ** 6), re.M)[:3]
+    require(len(lines) == 3 and "password" not in "".join(lines), f"{lines}")
+    add, produce, consume = ([filled.get(word, word) for word in line.split()] for line in lines)
+    other.run(*add, data=cluster.admin.password.encode())
+    other.run(*produce, data=b"hello log\n")
+    has(other.run(*consume), "hello log")
+
 def every_command(cluster):
     cluster.dlog.run("topic", "create", "all")
     cluster.wait_for("cluster status, which gives a broker one second", lambda: cluster.dlog.succeeds("cluster", "status"))
@@ -250,6 +261,7 @@ def main():
         tap.run("a profile follows its own password", own_password, cluster)
         tap.run("rights", rights, cluster)
         tap.run("refusals say the next step", refusals, cluster, args)
+        tap.run("the lines of the start work", banner, cluster, args)
         tap.run("every kind of command logs in", every_command, cluster)
         tap.run("new certificates without a restart", renewal, cluster)
         tap.run("a second node joins", second_node, cluster)
