@@ -16,13 +16,15 @@
 #include "os/thread.h"
 #include "tls/guard.h"
 
-enum { KNOWN_MAX = 1024, AUDITED_MAX = 256, MARK_SIZE = 32, CREDENTIALS_MAX = 2 };
+enum { KNOWN_MAX = 1024, AUDITED_MAX = 256, MARK_SIZE = 32, CREDENTIALS = 2 };
 
-/* A password, and the credentials of its user; an unknown user has a stand-in. */
+/*
+ * A password, and the credentials of its user. Each that is missing has a stand-in, so that a wrong
+ * password takes as long as an unknown user, also when a queue makes that longer than the delay.
+ */
 struct trial {
     char password[SASL_PASSWORD_SIZE_MAX + 1];
-    struct sasl_credential credentials[CREDENTIALS_MAX];
-    int count;
+    struct sasl_credential credentials[CREDENTIALS];
     bool is_known;
     uint8_t mark[MARK_SIZE]; /* of all that: another password or credential has another one */
 };
@@ -152,17 +154,17 @@ static enum err trial_fill(const struct broker_logins *all, const struct sasl_pa
 
     *t = (struct trial){0};
     memcpy(t->password, given->password, strlen(given->password));
-    for (enum sasl_mechanism m = SASL_SCRAM_SHA_256; m <= SASL_SCRAM_SHA_512; m++) {
-        e = broker_user_credential(all->shard, given->user, m, &t->credentials[t->count]);
+    for (int i = 0; i < CREDENTIALS; i++) {
+        enum sasl_mechanism m = i == 0 ? SASL_SCRAM_SHA_256 : SASL_SCRAM_SHA_512;
+
+        e = broker_user_credential(all->shard, given->user, m, &t->credentials[i]);
         if (e != E_OK && e != E_NOT_FOUND)
             return e;
-        t->count += e == E_OK;
+        t->is_known = t->is_known || e == E_OK;
     }
-    t->is_known = t->count > 0;
-    t->count += !t->is_known;
     memcpy(t->mark, all->secret, sizeof(t->mark));
     e = tls_hmac(TLS_SHA_256, slice_of(t->mark, MARK_SIZE), slice_of_text(t->password), t->mark);
-    for (int i = 0; i < t->count && e == E_OK; i++)
+    for (int i = 0; i < CREDENTIALS && e == E_OK; i++)
         e = tls_hmac(TLS_SHA_256, slice_of(t->mark, MARK_SIZE),
                      slice_of(t->credentials[i].stored_key, SASL_KEY_SIZE_MAX), t->mark);
     return e;
@@ -191,7 +193,7 @@ static void job_run(struct os_job *job)
     const struct trial *t = &all->trial;
 
     all->result = E_DENIED;
-    for (int i = 0; i < t->count && all->result == E_DENIED; i++)
+    for (int i = 0; i < CREDENTIALS && all->result == E_DENIED; i++)
         all->result = sasl_credential_check(&t->credentials[i], slice_of_text(t->password));
 }
 
@@ -223,7 +225,8 @@ static void on_tried(struct loop_task *task)
 {
     struct broker_logins *all = LIST_ENTRY(task, struct broker_logins, task);
 
-    if (all->result == E_OK)
+    /* A client that has left is not audited: a quick answer next time must not be its verdict. */
+    if (all->result == E_OK && all->tried != NULL)
         memcpy(known_slot(all, &all->trial), all->trial.mark, MARK_SIZE);
     if (all->tried != NULL)
         conclude(all->tried, broker_login_refusal(all->trial.is_known ? all->result : E_NOT_FOUND));
