@@ -150,17 +150,17 @@ bench: all ## measurements, each as a ratio to what the machine can do
 
 ##@ Instruments
 
-asan: build-asan/build.ninja ## the whole suite under AddressSanitizer and UBSan
+asan: deps-sanitize build-asan/build.ninja ## the whole suite under AddressSanitizer and UBSan
 	$(Q)$(NINJA) -C build-asan --quiet
 	$(Q)ASAN_OPTIONS=abort_on_error=1:detect_leaks=1:quarantine_size_mb=16 UBSAN_OPTIONS=halt_on_error=1:print_stacktrace=1 \
 	$(MESON_TEST) -C build-asan $(SUITES) --timeout-multiplier 5 $(ARGS)
 
-tsan: build-tsan/build.ninja ## the whole suite under ThreadSanitizer
+tsan: deps-sanitize build-tsan/build.ninja ## the whole suite under ThreadSanitizer
 	$(Q)$(NINJA) -C build-tsan --quiet
 	$(Q)TSAN_OPTIONS=halt_on_error=1:die_after_fork=0:second_deadlock_stack=1 \
 	$(MESON_TEST) -C build-tsan $(SUITES) --timeout-multiplier 10 $(ARGS)
 
-fuzz: build-fuzz/build.ninja ## T=name: fuzz one decoder for FUZZ_SECONDS (60); findings go to build-fuzz/
+fuzz: deps-sanitize build-fuzz/build.ninja ## T=name: fuzz one decoder for FUZZ_SECONDS (60); findings go to build-fuzz/
 	$(Q)[ -n "$(T)" ] || { echo "make fuzz T=name, one of:"; ls tests/fuzz/fuzz_*.c 2>/dev/null | sed 's/.*fuzz_/  /;s/\.c//'; exit 2; }
 	$(Q)$(NINJA) -C build-fuzz --quiet tests/fuzz/fuzz_$(T)
 	$(Q)mkdir -p build-fuzz/corpus/$(T)

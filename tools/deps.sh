@@ -22,6 +22,8 @@ packages[compat]="javac=default-jdk-headless mvn=maven npm=npm python3-venv kcat
 packages[image]="netcat-openbsd"
 packages[bench]="libprotobuf-c-dev protobuf-c-compiler librocksdb-dev liblmdb-dev libsqlite3-dev libhiredis-dev redis-server=redis-server"
 packages[power]="user-mode-linux kmod e2fsprogs xfsprogs btrfs-progs iproute2 python3-confluent-kafka"
+packages[sanitize]="clang=clang libclang-rt-dev"
+why[sanitize]="the sanitizers and the fuzzer of clang"
 packages[watch]="prometheus=prometheus"
 packages[deb]="dpkg-dev fakeroot=fakeroot debootstrap=debootstrap"
 why[image]="nc, which health checks call in the image that stands in for Kafka's"
