@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "base/search.h"
 #include "record/take.h"
 
 /*
@@ -62,17 +63,11 @@ void embed_cache_release(struct embed_cache *c)
 static size_t count_up_to(const struct embed_cache *c, int64_t offset)
 {
     const struct place *places = c->batches.at;
-    size_t low = 0, high = c->batches.count;
+    struct search s = search_init((int64_t)c->batches.count);
 
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-
-        if (places[middle].offset <= offset)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    while (search_next(&s))
+        search_tell(&s, places[s.at].offset <= offset);
+    return (size_t)s.at;
 }
 
 bool embed_cache_find(struct embed_cache *c, int64_t offset, struct record_iter *it_out)

@@ -218,7 +218,7 @@ NODISCARD enum err quorum_batch_voters(struct slice batch, struct raft_voters **
 void quorum_batches_init(struct vec *batches);
 void quorum_batches_clear(struct vec *batches);
 
-/* snapshot.c */
+/* snapshots.c: taking, finding, sending and installing snapshots */
 
 void quorum_snapshots_init(struct quorum *q, const struct config *config);
 void quorum_snapshots_release(struct quorum *q);
@@ -245,7 +245,7 @@ NODISCARD enum err quorum_snapshot_read(struct quorum *q, struct raft_snapshot_i
 void quorum_snapshot_receive(struct quorum *q, const struct raft_answer *answer);
 struct raft_event quorum_snapshot_install(struct quorum *q, struct raft_snapshot_id id);
 
-/* snapshot.c: what lies in one */
+/* snapshot.c: reading one */
 
 /*
  * Is it whole and undamaged? *voters_out are those that it names, NULL: none. E_CORRUPT, E_NOMEM

@@ -26,7 +26,7 @@
 enum {
     RACK_VERSION_MIN = 11,
     REPLICA_STATE_VERSION_MIN = 15,
-    /* Who asks about so much at once is not kept waiting: what it holds would be held long. */
+    /* Answer requests above this size at once: waiting would hold their memory too long. */
     WAITING_BYTES_MAX = 16 * 1024 * 1024,
     WAITING_BYTES_SMALL = 64 * 1024,
 };
@@ -46,7 +46,7 @@ static void owned_read(struct call *call)
     call_return(call);
 }
 
-/* Watch. On the owner. */
+/* ---- watching partitions, on the shard that owns them ---- */
 
 static void watch_end(struct fetch_owned *owned)
 {
@@ -87,7 +87,7 @@ static void owned_recall(struct call *call)
     call_return(call);
 }
 
-/* Steps. */
+/* ---- reading, waiting and deciding, on the shard of the request ---- */
 
 static void call_done(struct call *call);
 
@@ -289,7 +289,7 @@ static void fetch_hurry(struct request *req)
     fetch_recall(f);
 }
 
-/* Start. */
+/* ---- from the request to its parts ---- */
 
 static bool may_read(const struct fetch *f, struct slice topic)
 {
@@ -420,7 +420,7 @@ static bool parts_of_session(struct fetch *f, struct fetch_session *session)
     return true;
 }
 
-/* Who asks, and what that lets him see. */
+/* Is the reader a consumer or a follower, and how far may it read? */
 static void reader_set(struct fetch *f)
 {
     const struct config *config = f->req->shard->broker->config;
@@ -434,7 +434,7 @@ static void reader_set(struct fetch *f)
     }
     f->heard_ms = f->req->session->answered_ms;
     f->may_follow = f->replica_id < 0 && version >= RACK_VERSION_MIN;
-    /* Who reads from a follower should not wait for the next record to see this one. */
+    /* A follower's consumers should not wait for the next record to see this one. */
     f->wants_news = f->replica_id >= 0 && config_text(config, CONFIG_REPLICA_SELECTOR) != NULL;
     if (f->replica_id >= 0)
         f->isolation = PARTITION_READ_REPLICA;

@@ -15,9 +15,9 @@ struct writer;
 /*
  * Gathered: a list made of what every shard has, for one request.
  *
- *   each shard:  list(part) appends to part->items; nothing there is borrowed from the shard, since
- * it may have changed before the answer is written home:        write(gathered, count, w) with the
- * items of all parts
+ *   each shard:  list(part) appends to part->items. Items borrow nothing from the shard, which
+ *                may change before the answer is written
+ *   home:        write(gathered, count, w) with the items of all parts
  *
  * Owner: the request, in its arena.
  */
