@@ -145,20 +145,6 @@ uint64_t reader_uvarlong(struct reader *r)
     return read_varint(r, 64);
 }
 
-int32_t reader_varint(struct reader *r)
-{
-    uint32_t v = (uint32_t)read_varint(r, 32);
-
-    return (int32_t)(v >> 1 ^ (~(v & 1) + 1));
-}
-
-int64_t reader_varlong(struct reader *r)
-{
-    uint64_t v = read_varint(r, 64);
-
-    return (int64_t)(v >> 1 ^ (~(v & 1) + 1));
-}
-
 enum err reader_done(const struct reader *r)
 {
     if (r->err != E_OK)

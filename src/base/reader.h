@@ -45,10 +45,6 @@ struct uuid reader_uuid(struct reader *r);
 uint32_t reader_uvarint(struct reader *r);
 uint64_t reader_uvarlong(struct reader *r);
 
-/* The same with zigzag, as in record bodies. */
-int32_t reader_varint(struct reader *r);
-int64_t reader_varlong(struct reader *r);
-
 /* Borrow `size` bytes; NULL after a failure. */
 const uint8_t *reader_bytes(struct reader *r, size_t size);
 struct slice reader_slice(struct reader *r, size_t size);

@@ -14,17 +14,6 @@ bool uuid_is_zero(struct uuid id)
     return uuid_equal(id, (struct uuid){{0}});
 }
 
-uint64_t uuid_hash(struct uuid id)
-{
-    uint64_t high;
-    uint64_t low;
-
-    memcpy(&high, id.bytes, 8);
-    memcpy(&low, id.bytes + 8, 8);
-    high = (high ^ low) * 0x9e3779b97f4a7c15u;
-    return high ^ high >> 32;
-}
-
 void uuid_to_text(struct uuid id, char text_out[UUID_TEXT_SIZE])
 {
     unsigned bits = 0;

@@ -18,7 +18,6 @@ enum { UUID_TEXT_SIZE = 23 }; /* with the NUL */
 
 bool uuid_equal(struct uuid a, struct uuid b);
 bool uuid_is_zero(struct uuid id);
-uint64_t uuid_hash(struct uuid id);
 
 void uuid_to_text(struct uuid id, char text_out[UUID_TEXT_SIZE]);
 

@@ -73,12 +73,3 @@ void vec_remove(struct vec *v, size_t index)
     v->count--;
     memmove(at, at + v->item_size, (v->count - index) * v->item_size);
 }
-
-void vec_remove_swap(struct vec *v, size_t index)
-{
-    uint8_t *at = vec_at(v, index);
-
-    if (index + 1 < v->count)
-        memcpy(at, vec_at(v, v->count - 1), v->item_size);
-    v->count--;
-}

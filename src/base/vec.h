@@ -42,6 +42,3 @@ void *vec_at(const struct vec *v, size_t index);
 
 /* Remove item `index` < count and keep the order of the others. */
 void vec_remove(struct vec *v, size_t index);
-
-/* Remove item `index` < count; the last item takes its place. */
-void vec_remove_swap(struct vec *v, size_t index);

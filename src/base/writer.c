@@ -72,11 +72,6 @@ void writer_i32(struct writer *w, int32_t v)
     write_be(w, (uint32_t)v, 4);
 }
 
-void writer_u32(struct writer *w, uint32_t v)
-{
-    write_be(w, v, 4);
-}
-
 void writer_i64(struct writer *w, int64_t v)
 {
     write_be(w, (uint64_t)v, 8);
@@ -109,16 +104,6 @@ void writer_uvarlong(struct writer *w, uint64_t v)
 void writer_uvarint(struct writer *w, uint32_t v)
 {
     writer_uvarlong(w, v);
-}
-
-void writer_varint(struct writer *w, int32_t v)
-{
-    writer_uvarlong(w, varint_zigzag32(v));
-}
-
-void writer_varlong(struct writer *w, int64_t v)
-{
-    writer_uvarlong(w, varint_zigzag64(v));
 }
 
 void writer_cut(struct writer *w, size_t size, uint32_t ref)

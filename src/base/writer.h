@@ -41,14 +41,11 @@ void writer_i8(struct writer *w, int8_t v);
 void writer_i16(struct writer *w, int16_t v);
 void writer_u16(struct writer *w, uint16_t v);
 void writer_i32(struct writer *w, int32_t v);
-void writer_u32(struct writer *w, uint32_t v);
 void writer_i64(struct writer *w, int64_t v);
 void writer_f64(struct writer *w, double v);
 void writer_uuid(struct writer *w, struct uuid v);
 void writer_uvarint(struct writer *w, uint32_t v);
 void writer_uvarlong(struct writer *w, uint64_t v);
-void writer_varint(struct writer *w, int32_t v);
-void writer_varlong(struct writer *w, int64_t v);
 void writer_bytes(struct writer *w, const void *bytes, size_t size);
 
 /* Note a cut here. E_TOO_BIG when there is no room for one. */

@@ -194,11 +194,6 @@ static enum err epoch_begin_here(struct partition *p, int32_t leader_epoch)
     return e;
 }
 
-enum err partition_lead(struct partition *p, int32_t leader_epoch)
-{
-    return epoch_begin_here(p, leader_epoch);
-}
-
 static enum err follow(struct partition *p, const struct partition_state *state)
 {
     p->may_lose = p->may_lose || state->is_unclean;

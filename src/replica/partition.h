@@ -204,9 +204,6 @@ int32_t partition_pause_ms(const struct partition *p);
 /* How long its last sync took. */
 int64_t partition_sync_ns(const struct partition *p);
 
-/* Lead it, alone, in a newer epoch; an older one is ignored. */
-NODISCARD enum err partition_lead(struct partition *p, int32_t leader_epoch);
-
 /*
  * What the metadata say of it: lead, or follow. Older metadata change nothing. Whoever waits for
  * a commit when we cease to lead is told E_NOT_LEADER. An error of the log or E_NOMEM: it takes no

@@ -164,9 +164,3 @@ const char *wire_error_name(int16_t code);
 
 /* A short sentence; never NULL. */
 const char *wire_error_text(int16_t code);
-
-/*
- * The code for an error of ours where no handler knows better. A handler that
- * does (E_DENIED for a topic, E_FENCED by a leader epoch) says so itself.
- */
-enum wire_error wire_error_of(enum err e);

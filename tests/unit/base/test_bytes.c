@@ -128,13 +128,11 @@ static void write_fields(struct writer *w, struct rng *r, int count)
         writer_i16(w, (int16_t)v);
         writer_u16(w, (uint16_t)v);
         writer_i32(w, (int32_t)v);
-        writer_u32(w, (uint32_t)v);
+        writer_i32(w, (int32_t)v);
         writer_i64(w, (int64_t)v);
         writer_f64(w, (double)v);
         writer_uvarint(w, (uint32_t)v);
         writer_uvarlong(w, v);
-        writer_varint(w, (int32_t)v);
-        writer_varlong(w, (int64_t)v);
         rng_bytes(r, id.bytes, sizeof(id.bytes));
         writer_uuid(w, id);
         writer_bytes(w, "xyz", 3);
@@ -156,8 +154,6 @@ static void read_fields(struct reader *in, struct rng *r, int count)
         assert_true(reader_f64(in) == (double)v);
         assert_int_equal(reader_uvarint(in), (uint32_t)v);
         assert_true(reader_uvarlong(in) == v);
-        assert_int_equal(reader_varint(in), (int32_t)v);
-        assert_true(reader_varlong(in) == (int64_t)v);
         rng_bytes(r, id.bytes, sizeof(id.bytes));
         assert_true(uuid_equal(reader_uuid(in), id));
         assert_true(slice_equal_text(reader_slice(in, 3), "xyz"));
@@ -269,7 +265,7 @@ static void varints_that_are_too_long_are_refused(void **state)
     assert_int_equal(reader_uvarlong(&r), 0);
     assert_int_equal(reader_done(&r), E_INVAL);
     r = reader_init(endless, 3);
-    assert_int_equal(reader_varlong(&r), 0);
+    assert_int_equal(reader_uvarlong(&r), 0);
     assert_int_equal(reader_left(&r), 3);
     assert_int_equal(reader_done(&r), E_TRUNCATED);
 }

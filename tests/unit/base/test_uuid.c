@@ -18,7 +18,6 @@ static void text_round_trips(void **state)
         assert_int_equal(strlen(text), UUID_TEXT_SIZE - 1);
         assert_int_equal(uuid_parse(slice_of_text(text), &back), E_OK);
         assert_true(uuid_equal(id, back));
-        assert_true(uuid_hash(id) == uuid_hash(back));
     }
 }
 

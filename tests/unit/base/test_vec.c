@@ -20,13 +20,10 @@ static void agrees_with_an_array(void **state)
             assert_int_equal(vec_push(&v, &step), count == MAX ? E_TOO_BIG : E_OK);
             if (count < MAX)
                 model[count++] = step;
-        } else if (count > 0 && rng_chance(&rng, 1, 2)) {
+        } else if (count > 0) {
             vec_remove(&v, at);
             count--;
             memmove(model + at, model + at + 1, (count - at) * sizeof(int));
-        } else if (count > 0) {
-            vec_remove_swap(&v, at);
-            model[at] = model[--count];
         }
         assert_int_equal(v.count, count);
         assert_true(v.count <= v.capacity && v.capacity <= MAX);

@@ -480,9 +480,6 @@ static void reads_up_to_what_is_committed(void **state)
     assert_int_equal(partition_read(p, 0, PARTITION_READ_COMMITTED, 1 << 20, &range), E_OK);
     assert_int_equal(range.size, op.bytes.size);
     log_range_release(&range);
-    assert_int_equal(partition_lead(p, 9), E_OK);
-    assert_int_equal(partition_leader_epoch(p), 9);
-    assert_int_equal(log_latest_epoch(partition_log(p)), 9);
     op_release(&op);
     rig_stop(&r);
     rig_remove(&r);

@@ -232,11 +232,6 @@ static void responses_that_refuse(void **state)
 
 static void errors(void **state)
 {
-    assert_int_equal(wire_error_of(E_OK), 0);
-    assert_int_equal(wire_error_of(E_NO_SPACE), WIRE_ERROR_KAFKA_STORAGE_ERROR);
-#define X(code, text) assert_true(code == E_OK || wire_error_of(code) != WIRE_ERROR_NONE);
-    ERR_MAP(X)
-#undef X
     assert_string_equal(wire_error_name(56), "KAFKA_STORAGE_ERROR");
     assert_string_equal(wire_error_name(-1), "UNKNOWN_SERVER_ERROR");
     assert_string_equal(wire_error_name(0), "NONE");
