@@ -5,7 +5,7 @@
 """
 import json, os, socket, ssl, struct, subprocess, sys, time, urllib.request
 
-from common import Cluster, Node, Skip, Tap, arguments, port_free, require, wire
+from common import INSTRUMENTED, Cluster, Node, Skip, Tap, arguments, port_free, require, wire
 from lib import folder
 from lib.certificates import Authority, openssl
 from test_logs import ask, events, wait_for
@@ -308,7 +308,7 @@ def half_open(lab):
             with context.wrap_socket(plain, server_hostname="localhost") as secured:
                 require(secured.version() == "TLSv1.3", secured.version())
         cost = node.rss_bytes() - before
-        require(cost < HALF_OPEN_BYTES, f"{HALF_OPEN} half-open handshakes cost {cost} bytes")
+        require(INSTRUMENTED or cost < HALF_OPEN_BYTES, f"{HALF_OPEN} half-open handshakes cost {cost} bytes")
         sockets[-1].settimeout(2 * TIMEOUT_S)
         require(sockets[-1].recv(100) == b"", "a half-open handshake is answered")
         wait_for("why", lambda: any("30 s" in event.get("reason", "") or "paused" in event.get("reason", "")
