@@ -72,6 +72,10 @@ static enum wire_error start(struct coord *coord, struct coord_call *call,
 
     if (coord->is_stopped || host == NULL || coord_unit_is_abandoned(host->unit))
         return WIRE_ERROR_NOT_COORDINATOR;
+    /* That follower may be the coordinator by now, and an old offset makes a member repeat its
+     * work. */
+    if (call->kind == COORD_OFFSET_FETCH && coord_unit_is_unheard(host->unit))
+        return WIRE_ERROR_COORDINATOR_LOAD_IN_PROGRESS;
     if (coord_unit_state(host->unit) == COORD_LOADING)
         return WIRE_ERROR_COORDINATOR_LOAD_IN_PROGRESS;
     if (coord_unit_state(host->unit) == COORD_FAILED)

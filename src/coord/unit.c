@@ -43,6 +43,13 @@ bool coord_unit_is_abandoned(const struct coord_unit *unit)
     return unit_partition(unit, &partition) == E_OK && partition_is_abandoned(partition);
 }
 
+bool coord_unit_is_unheard(const struct coord_unit *unit)
+{
+    struct partition *partition;
+
+    return unit_partition(unit, &partition) == E_OK && partition_is_unheard(partition);
+}
+
 /* ---- releasing ---- */
 
 /* From the front: an op whose append is under way keeps back those behind it. */

@@ -88,6 +88,9 @@ bool coord_unit_is_stuck(const struct coord_unit *unit);
  */
 bool coord_unit_is_abandoned(const struct coord_unit *unit);
 
+/* The same question to the followers alone: partition_is_unheard(). */
+bool coord_unit_is_unheard(const struct coord_unit *unit);
+
 /*
  * Op: records to append and something to do once they, and all before them, are
  * committed. Owned by the caller until release(), which is called once, with `err`

@@ -56,6 +56,12 @@ bool partition_is_abandoned(const struct partition *p)
            isr_is_deserted(&p->leader->isr, now_ms(p) - replica_alter_patience_ms(p->shard->alter));
 }
 
+bool partition_is_unheard(const struct partition *p)
+{
+    return p->leader != NULL && p->shard->alter != NULL &&
+           isr_is_deserted(&p->leader->isr, now_ms(p) - replica_alter_patience_ms(p->shard->alter));
+}
+
 static enum err why_not(const struct partition *p, bool is_left)
 {
     if (is_left)

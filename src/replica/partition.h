@@ -254,6 +254,12 @@ bool partition_is_deserted(const struct partition *p);
 bool partition_is_abandoned(const struct partition *p);
 
 /*
+ * Is an in-sync follower overdue, whatever the session says? A leader that comes back from behind a
+ * cut has a session again before its metadata say that it was replaced.
+ */
+bool partition_is_unheard(const struct partition *p);
+
+/*
  * Did we certainly still lead at that time (os_mono_ms)? True once everyone who may lead next has
  * followed us later than that. False: not known yet; the followers are made to show themselves, and
  * watches fire when one has.

@@ -15,7 +15,8 @@ READ_S = 90
 REQUEST_S = 50
 IN_FLIGHT_MAX = 5       # records of a partition without an answer, up to which librdkafka sends further requests
 BURST_MAX = 35          # records at once: they fit into one batch
-COORDINATOR_MOVES = (ck.KafkaError.NOT_COORDINATOR, ck.KafkaError.COORDINATOR_NOT_AVAILABLE)
+COORDINATOR_MOVES = (ck.KafkaError.NOT_COORDINATOR, ck.KafkaError.COORDINATOR_NOT_AVAILABLE,
+                     ck.KafkaError.COORDINATOR_LOAD_IN_PROGRESS)
 SMALL = {"segment.bytes": "16384", "min.cleanable.dirty.ratio": "0.01"}
 
 class Client:
