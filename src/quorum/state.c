@@ -116,6 +116,23 @@ static enum err read_one(struct os_dir *dir, bool is_copy, struct raft_state *st
     return e;
 }
 
+/* Does the file differ from its copy by one bit? Then no later version wrote it, whatever it says.
+ */
+static bool is_flipped(struct os_dir *dir)
+{
+    struct buf file, copy;
+    bool is_flip;
+
+    buf_init(&file, FILE_SIZE_MAX);
+    buf_init(&copy, FILE_SIZE_MAX);
+    is_flip = os_dir_read_file(dir, file_name, &file) == E_OK &&
+              quorum_copy_read(dir, file_name, &copy) == E_OK &&
+              quorum_copy_is_flip(buf_slice(&file), buf_slice(&copy));
+    buf_release(&copy);
+    buf_release(&file);
+    return is_flip;
+}
+
 static bool is_equal(const struct raft_state *a, const struct raft_state *b)
 {
     return a->epoch == b->epoch && a->leader_id == b->leader_id &&
@@ -149,6 +166,8 @@ enum err quorum_state_read(struct os_dir *dir, struct raft_state *state_out, boo
     enum err copy_e = read_one(dir, true, &copy);
 
     *is_mended_out = false;
+    if (e == E_UNSUPPORTED && is_flipped(dir))
+        e = E_CORRUPT;
     if (e == E_UNSUPPORTED || (e != E_OK && copy_e != E_OK)) {
         if (e == E_NOT_FOUND && copy_e == E_NOT_FOUND) {
             *state_out = NONE;
