@@ -164,6 +164,12 @@ static enum err decode_line(struct log_checkpoint *c, struct slice line)
     return E_OK;
 }
 
+/* Does it end in a checksum that is not its own? */
+static bool has_wrong_crc(struct slice text)
+{
+    return text_has_crc(text) && !text_check_crc(&text);
+}
+
 enum err log_checkpoint_decode(struct log_checkpoint *c, struct slice text)
 {
     struct slice rest = text;
@@ -172,8 +178,8 @@ enum err log_checkpoint_decode(struct log_checkpoint *c, struct slice text)
 
     if (!text_number(&rest, LOG_CHECKPOINT_NAME, &version))
         return E_CORRUPT;
-    if (version != CHECKPOINT_VERSION)
-        return E_UNSUPPORTED;
+    if (version != CHECKPOINT_VERSION) /* a flipped bit makes another number too */
+        return has_wrong_crc(text) ? E_CORRUPT : E_UNSUPPORTED;
     if (!text_check_crc(&text))
         return E_CORRUPT;
     (void)text_line(&text);

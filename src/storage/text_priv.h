@@ -47,6 +47,14 @@ NODISCARD static inline enum err text_add_crc(struct buf *text)
     return buf_printf(text, "crc32c %08x\n", (unsigned)crc32c_of(text->at, text->size));
 }
 
+/* Is there such a line, right or not? */
+static inline bool text_has_crc(struct slice text)
+{
+    const size_t size = sizeof("crc32c 01234567\n") - 1;
+
+    return text.size >= size && memcmp(text.at + text.size - size, "crc32c ", 7) == 0;
+}
+
 /* Drop that line; false: it is not right. */
 static inline bool text_check_crc(struct slice *text)
 {

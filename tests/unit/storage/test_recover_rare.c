@@ -58,6 +58,18 @@ static void what_is_too_new_or_too_large_is_refused(void **state)
     rig_close(&r);
 }
 
+static void a_flipped_bit_makes_no_later_version(void **state)
+{
+    struct rig r;
+
+    (void)state;
+    open_segments(&r);
+    end(&r);
+    run_in(&r, "sed -i '1s/ 1$/ 3/' dlog.checkpoint && grep -q 'checkpoint 3' dlog.checkpoint");
+    assert_int_equal(rig_open_log(&r), E_OK);
+    rig_close(&r);
+}
+
 /* Segments below the start whose removal was not durable go again, whatever call fails on the way.
  */
 static void segments_that_come_back_go(void **state)
@@ -391,6 +403,7 @@ TESTS(test_recover_rare, cmocka_unit_test(the_first_damage_of_the_scan_is_told),
       cmocka_unit_test(an_emptied_log_may_lose_its_file),
       cmocka_unit_test(a_large_torn_tail_is_kept_aside), cmocka_unit_test(files_of_others_stay),
       cmocka_unit_test(what_is_too_new_or_too_large_is_refused),
+      cmocka_unit_test(a_flipped_bit_makes_no_later_version),
       cmocka_unit_test(segments_that_come_back_go),
       cmocka_unit_test(a_log_that_lost_all_goes_on_behind_its_start),
       cmocka_unit_test(a_mark_without_its_segment_is_no_harm));
