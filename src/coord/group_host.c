@@ -111,8 +111,9 @@ static void refused(struct group_host *host, struct step *from)
 static bool step_finish(struct step *step)
 {
     struct group_host *host = step->host;
+    struct loop *loop = host->coord->options.loop;
     struct coord_submit submit = {.records = &step->update.records,
-                                  .wall_ms = loop_wall_ms(host->coord->options.loop),
+                                  .wall_ms = os_stamp_ms(loop_os(loop), loop_wall_ms(loop)),
                                   .producer_id = step->update.producer.id,
                                   .producer_epoch = step->update.producer.epoch};
     enum err e;

@@ -245,8 +245,9 @@ static bool is_empty(const struct txn_host_step *step)
 static bool step_start(struct txn_host_step *step)
 {
     struct txn_host *host = step->host;
+    struct loop *loop = host->coord->options.loop;
     struct coord_submit submit = {.records = &step->update.records,
-                                  .wall_ms = loop_wall_ms(host->coord->options.loop),
+                                  .wall_ms = os_stamp_ms(loop_os(loop), loop_wall_ms(loop)),
                                   .producer_id = -1,
                                   .producer_epoch = -1};
     enum err e;

@@ -6,6 +6,7 @@
 #include "client/client.h"
 #include "coord/coord.h"
 #include "coord/txns.h"
+#include "os/os.h"
 #include "record/control.h"
 #include "storage/log_producer.h"
 #include "wire/write_txn_markers.h"
@@ -88,7 +89,7 @@ static void on_owner(struct call *call)
     enum err e = shard_partition(shard, marker->topic_id, marker->index, &partition);
 
     buf_init(&marker->bytes, MARKER_BYTES_MAX);
-    marker->what.wall_ms = loop_wall_ms(shard->loop);
+    marker->what.wall_ms = os_stamp_ms(loop_os(shard->loop), loop_wall_ms(shard->loop));
     if (e == E_OK && is_late(marker, partition)) {
         e = E_FENCED;
     } else if (marker->is_of_groups) {
