@@ -6,6 +6,7 @@ module_sources = files(
   'conn_send.c',
   'listener.c',
   'loop.c',
+  'loop_turn.c',
   'origin.c',
   'socket.c',
 )
