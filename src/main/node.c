@@ -49,6 +49,7 @@ struct node {
     struct os_pool *cleaner_pool; /* NULL: log.cleaner.enable is false */
     struct os_pool *reader_pool;
     struct os_pool *login_pool;
+    struct os_pool *handshake_pool; /* NULL: there is no TLS */
     struct loop *controller_loop;
     struct os_thread *controller_thread;
     struct loop *loops[BROKER_SHARDS_MAX];
@@ -329,6 +330,17 @@ static enum err watch_make(struct node *n)
     return node_watch_open(&options, &n->watch);
 }
 
+/* A thread for each shard. The controller's loop has few peers, and those must not wait. */
+static enum err handshakes_lend(struct node *n)
+{
+    int threads = n->shard_count < OS_POOL_THREADS_MAX ? n->shard_count : OS_POOL_THREADS_MAX;
+    enum err e = os_pool_open_background(n->os, threads, &n->handshake_pool);
+
+    for (int i = 0; e == E_OK && i < n->shard_count; i++)
+        loop_lend_handshakes(n->loops[i], n->handshake_pool);
+    return e;
+}
+
 static enum err parts_open(struct node *n, const struct node_options *options,
                            struct report *report)
 {
@@ -340,6 +352,8 @@ static enum err parts_open(struct node *n, const struct node_options *options,
         e = node_check(n->os, n->config, n->loops[0], report);
     if (e == E_OK)
         e = tls_guards_open(n->os, n->config, n->trace, &n->guards, report);
+    if (e == E_OK && tls_guards_are_on(n->guards))
+        e = handshakes_lend(n);
     if (e == E_OK)
         e = replica_roots_open(n->os, n->data_dirs, n->data_dir_count, &n->roots, report);
     if (e == E_OK) {
@@ -513,6 +527,7 @@ void node_close(struct node *n)
     os_pool_close(n->cleaner_pool); /* what it runs ends soon, and its owner frees it */
     os_pool_close(n->reader_pool);  /* so here */
     os_pool_close(n->login_pool);
+    os_pool_close(n->handshake_pool);
     if (n->patience.is_started)
         loop_timer_stop(n->controller_loop, &n->patience);
     if (n->look.is_started)

@@ -76,7 +76,7 @@ bool channel_has_more(const struct conn *conn)
 }
 
 /* Nothing is allocated for a client before it has sent something that may be TLS. */
-static enum tls_result greet(struct conn *conn, const char **why_out)
+enum tls_result channel_greet(struct conn *conn, const char **why_out)
 {
     char head[HEAD_SIZE];
     ssize_t count = recv(conn->fd, head, sizeof(head), MSG_PEEK);
@@ -93,21 +93,6 @@ static enum tls_result greet(struct conn *conn, const char **why_out)
         return TLS_DONE;
     *why_out = "out of memory";
     return TLS_FAILED;
-}
-
-enum tls_result channel_shake(struct conn *conn, const char **why_out)
-{
-    enum tls_result result = TLS_DONE;
-
-    *why_out = NULL;
-    if (conn->tls == NULL)
-        result = greet(conn, why_out);
-    if (result != TLS_DONE || conn->tls == NULL)
-        return result;
-    result = tls_session_shake(conn->tls);
-    if (result == TLS_FAILED)
-        *why_out = tls_session_fault(conn->tls);
-    return result;
 }
 
 bool channel_is_mixed_up(const struct conn *conn, const void *first, size_t size)

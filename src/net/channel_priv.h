@@ -22,10 +22,10 @@ ssize_t channel_send(struct conn *conn, const void *at, size_t size);
 bool channel_has_more(const struct conn *conn);
 
 /*
- * One step of the handshake. TLS_FAILED with `*why_out` for the log, or NULL when there is nothing
- * to tell.
+ * Look at the first bytes of a client. TLS_DONE: it has a session now, or may do without one.
+ * TLS_FAILED may set `*why_out`, for the log.
  */
-enum tls_result channel_shake(struct conn *conn, const char **why_out);
+enum tls_result channel_greet(struct conn *conn, const char **why_out);
 
 /* A client that speaks TLS, on a listener that does not? `first`: the bytes it begins with. */
 bool channel_is_mixed_up(const struct conn *conn, const void *first, size_t size);

@@ -10,17 +10,11 @@
 #include "net/channel_priv.h"
 #include "net/conn_priv.h"
 #include "os/errno.h"
-#include "os/os.h"
 #include "tls/guard.h"
 
 enum {
     LINGER_MS = 1000, /* after its last byte was sent, a connection waits for the peer's end */
-
-    SHAKE_MS_MAX = 30 * 1000,   /* a handshake, from the first byte of TCP on */
-    SHAKE_NS_PER_TURN = 500000, /* no further one is begun in a turn after this time */
-    SHAKES_MAX = 256,           /* at once, on one loop: they hold memory */
-    SHAKE_PATIENCE_MS = 1000,   /* if there are that many, one this long silent gives way */
-    SHAKE_RETRY_MS = 100
+    SHAKE_MS_MAX = 30 * 1000 /* a handshake, from the first byte of TCP on */
 };
 
 /* Interest. */
@@ -35,8 +29,8 @@ void conn_update_interest(struct conn *conn)
         wanted |= EPOLLIN;
     if (conn_is_reading(conn) && channel_has_more(conn) && !list_is_linked(&conn->ready))
         list_push_back(&conn->loop->ready, &conn->ready);
-    if (conn->state == CONN_SHAKING)
-        wanted = conn->shake_events;
+    if (conn->state == CONN_SHAKING) /* a hang-up cannot be switched off, but told only once */
+        wanted = conn->shake_events != 0 ? conn->shake_events : EPOLLONESHOT;
     if (conn->is_blocked || conn->state == CONN_CONNECTING)
         wanted |= EPOLLOUT;
     if (wanted == conn->interest)
@@ -170,13 +164,13 @@ void conn_end_linger(struct loop *loop)
         bury(LIST_ENTRY(node, struct conn, ready));
 }
 
-/* Its handshake is over, or given up. */
-static void leave_shaking(struct conn *conn)
+void conn_let_go(struct conn *conn)
 {
-    list_remove(&conn->shake);
-    if (conn->is_shaking)
-        conn->loop->shake_count--;
-    conn->is_shaking = false;
+    channel_close(conn);
+    if (conn->is_polite)
+        linger(conn);
+    else
+        bury(conn);
 }
 
 static void finish(struct conn *conn, bool is_polite)
@@ -186,14 +180,14 @@ static void finish(struct conn *conn, bool is_polite)
     conn_release_block(conn);
     conn->events->on_close(conn, conn->ctx, conn->why);
     conn_release_queue(conn);
-    leave_shaking(conn);
-    channel_close(conn);
+    conn_shake_leave(conn);
     list_remove(&conn->attend);
     list_remove(&conn->ready);
-    if (is_polite)
-        linger(conn);
+    conn->is_polite = is_polite;
+    if (conn_is_lent(conn))
+        loop_timer_stop(conn->loop, &conn->timer); /* the rest when it is back */
     else
-        bury(conn);
+        conn_let_go(conn);
 }
 
 /* Step 6 for one connection. */
@@ -232,32 +226,7 @@ void conn_attend_all(struct loop *loop)
         attend(LIST_ENTRY(node, struct conn, attend));
 }
 
-/* Handshakes. */
-
-/* It can go on; one that is under way before one that is not. */
-static void shake_soon(struct conn *conn)
-{
-    conn->shake_events = 0;
-    conn_update_interest(conn);
-    list_remove(&conn->shake);
-    if (conn->tls != NULL)
-        list_push_front(&conn->loop->shaking, &conn->shake);
-    else
-        list_push_back(&conn->loop->shaking, &conn->shake);
-}
-
-static void begin_shaking(struct conn *conn)
-{
-    conn->state = CONN_SHAKING;
-    conn->received_ms = conn->loop->now_ms;
-    conn->shake_events = EPOLLIN;
-    conn_arm_timer(conn);
-    if (conn->tls != NULL)
-        shake_soon(conn); /* who connects speaks first */
-}
-
-/* The protocol begins. */
-static void open_up(struct conn *conn)
+void conn_begin_protocol(struct conn *conn)
 {
     conn->state = CONN_OPEN;
     conn->active_ms = conn->loop->now_ms;
@@ -267,84 +236,6 @@ static void open_up(struct conn *conn)
         conn_wants_attention(conn);
     if (conn->is_ours && conn->events->on_connected != NULL)
         conn->events->on_connected(conn, conn->ctx);
-}
-
-/* May one more client begin? The one that was silent for longest gives way to it. */
-static bool has_room(struct loop *loop)
-{
-    struct list_node *first = list_first(&loop->silent);
-    struct conn *oldest = first == NULL ? NULL : LIST_ENTRY(first, struct conn, shake);
-
-    if (loop->shake_count < SHAKES_MAX)
-        return true;
-    if (oldest == NULL || loop->now_ms - oldest->active_ms < SHAKE_PATIENCE_MS)
-        return false;
-    tls_guard_refuse(oldest->options.guard, oldest->peer,
-                     "it paused in the handshake of TLS while others waited for theirs");
-    conn_fail(oldest, E_TOO_SLOW);
-    leave_shaking(oldest);
-    return true;
-}
-
-static void shake(struct conn *conn)
-{
-    const char *why = NULL;
-    enum tls_result result = channel_shake(conn, &why);
-
-    conn->active_ms = conn->loop->now_ms;
-    if (conn->tls != NULL && !conn->is_ours && !conn->is_shaking) {
-        conn->is_shaking = true;
-        conn->loop->shake_count++;
-    }
-    if (result == TLS_DONE) {
-        leave_shaking(conn);
-        open_up(conn);
-        return;
-    }
-    if (result == TLS_FAILED) {
-        if (why != NULL)
-            tls_guard_refuse(conn->options.guard, conn->peer, why);
-        conn_fail(conn, why != NULL ? E_DENIED : E_CLOSED);
-        return;
-    }
-    conn->shake_events = result == TLS_WANT_WRITE ? EPOLLOUT : EPOLLIN;
-    conn_update_interest(conn);
-    if (conn->is_shaking)
-        list_push_back(&conn->loop->silent, &conn->shake);
-}
-
-static void on_shake_timer(struct loop_timer *timer)
-{
-    /* the turn that it began looks again */
-}
-
-/*
- * The signature of a handshake takes about a millisecond. So they come last in a turn, when the
- * answers have left, and seldom more than one: whoever is connected already hardly notices.
- */
-void conn_shake_some(struct loop *loop)
-{
-    int64_t end_ns;
-    struct list_node *node;
-
-    if (list_is_empty(&loop->shaking))
-        return;
-    end_ns = os_mono_ns(loop->os) + SHAKE_NS_PER_TURN;
-    while ((node = list_first(&loop->shaking)) != NULL) {
-        struct conn *conn = LIST_ENTRY(node, struct conn, shake);
-
-        if (conn->tls == NULL && !has_room(loop)) {
-            loop->shake_timer.fire = on_shake_timer;
-            loop_timer_start(loop, &loop->shake_timer, loop->now_ms + SHAKE_RETRY_MS);
-            return;
-        }
-        list_remove(&conn->shake);
-        if (conn->state == CONN_SHAKING)
-            shake(conn);
-        if (os_mono_ns(loop->os) >= end_ns)
-            break;
-    }
-    loop->is_again = loop->is_again || !list_is_empty(&loop->shaking);
 }
 
 /* Events. */
@@ -361,9 +252,9 @@ static void on_connecting(struct conn *conn)
         return;
     }
     if (conn->tls != NULL)
-        begin_shaking(conn);
+        conn_shake_begin(conn);
     else
-        open_up(conn);
+        conn_begin_protocol(conn);
 }
 
 static void on_ready(struct loop_source *source, uint32_t events)
@@ -377,10 +268,7 @@ static void on_ready(struct loop_source *source, uint32_t events)
         return;
     }
     if (conn->state == CONN_SHAKING) {
-        if (conn->shake_events != 0)
-            shake_soon(conn);
-        else
-            conn_fail(conn, conn->is_ours ? E_IO : E_CLOSED); /* the peer has gone meanwhile */
+        conn_shake_ready(conn);
         return;
     }
     if ((events & EPOLLOUT) != 0) {
@@ -445,7 +333,7 @@ enum err conn_open(struct loop *loop, struct net_socket *socket, const struct co
     }
     mem_free(socket);
     if (!conn->is_ours && tls_guard_is_on(options->guard))
-        begin_shaking(conn);
+        conn_shake_begin(conn);
     conn_arm_timer(conn);
     *conn_out = conn;
     return E_OK;
@@ -530,7 +418,9 @@ const char *conn_peer(const struct conn *conn)
 
 const char *conn_principal(const struct conn *conn)
 {
-    return conn->tls == NULL ? "User:ANONYMOUS" : tls_session_principal(conn->tls);
+    if (conn->tls == NULL || conn_is_lent(conn))
+        return "User:ANONYMOUS";
+    return tls_session_principal(conn->tls);
 }
 
 struct loop *conn_loop(const struct conn *conn)

@@ -13,7 +13,7 @@
 struct os_file;
 
 /*
- *      +-- socket is writable, with TLS --> SHAKING -- conn_shake_some --+
+ *      +-- socket is writable, with TLS --> SHAKING -- conn_shake_next --+
  *      |                                                                 v
  * CONNECTING -- socket is writable --> OPEN -- the peer sent its end --> ENDED
  *      |                                |  |                               |
@@ -75,13 +75,14 @@ struct conn {
     bool is_waiting; /* for memory */
     bool is_blocked; /* the socket takes no more bytes now */
     bool is_aborted;
-    bool is_known; /* a whole frame has come from it */
-    bool is_met;   /* its first bytes were looked at */
+    bool is_polite; /* GONE: the peer gets a moment to read what was sent */
+    bool is_known;  /* a whole frame has come from it */
+    bool is_met;    /* its first bytes were looked at */
 
     struct tls_session *tls; /* NULL: plain, or a client that has sent nothing yet */
     uint32_t shake_events;   /* SHAKING: what it waits for; 0: its turn */
     struct list_node shake;
-    bool is_shaking; /* counted in loop->shake_count */
+    bool is_shaking; /* counted in loop->shakes.count */
     bool is_ours;    /* we connected */
 
     struct receive_block in;
@@ -107,6 +108,11 @@ static inline bool conn_is_reading(const struct conn *conn)
     return conn->state == CONN_OPEN && !conn->is_paused && !conn->is_waiting;
 }
 
+static inline bool conn_is_lent(const struct conn *conn)
+{
+    return conn->loop->shakes.lent == conn;
+}
+
 static inline size_t conn_left(const struct conn *conn)
 {
     return conn->in.end - conn->in.start;
@@ -130,8 +136,27 @@ void conn_deliver_ready(struct loop *loop);
 void conn_attend_all(struct loop *loop);
 void conn_end_linger(struct loop *loop);
 
-/* Handshakes that are due, as many as one turn may do: at its end. */
-void conn_shake_some(struct loop *loop);
+/* It is connected, and its handshake is over if it had one. */
+void conn_begin_protocol(struct conn *conn);
+
+/* It is GONE and not lent: give up its session and its socket. */
+void conn_let_go(struct conn *conn);
+
+/* conn_shake.c */
+
+void conn_shake_begin(struct conn *conn);
+
+/* Epoll reports something for one that is SHAKING. */
+void conn_shake_ready(struct conn *conn);
+
+/* Its handshake is over, or given up. */
+void conn_shake_leave(struct conn *conn);
+
+/* At the end of a turn: one step of one handshake, if one is due. */
+void conn_shake_next(struct loop *loop);
+
+/* The pool is done with the connection that it has, if it has one. */
+void conn_shake_take_back(struct loop *loop);
 
 /* conn_receive.c */
 

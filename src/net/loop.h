@@ -8,6 +8,7 @@
 #include "base/list.h"
 
 struct os;
+struct os_pool;
 
 /*
  * Loop: one thread's world. Everything a shard owns lives on its loop.
@@ -31,6 +32,12 @@ NODISCARD enum err loop_open(struct os *os, struct loop **loop_out);
 
 /* After everything on it is closed. NULL is fine. */
 void loop_close(struct loop *loop);
+
+/*
+ * Before it runs: let `pool` compute its handshakes of TLS, one at a time. The pool is closed after
+ * the last turn, and before loop_close().
+ */
+void loop_lend_handshakes(struct loop *loop, struct os_pool *pool);
 
 /* Turn until loop_stop(); then returns at the end of the turn. */
 void loop_run(struct loop *loop);

@@ -9,6 +9,8 @@
 #include "base/heap.h"
 #include "base/list.h"
 #include "net/loop.h"
+#include "os/thread.h"
+#include "tls/session.h"
 
 enum {
     /* One read takes at most this; also what a small file range is copied through. */
@@ -40,6 +42,20 @@ struct loop_spare {
     size_t capacity;
 };
 
+/* Handshakes of TLS: conn_shake.c */
+struct loop_shakes {
+    struct list_node due;    /* conns that can go on; those with a session first */
+    struct list_node silent; /* clients that are waited for, oldest first */
+    int count;               /* clients with a session whose handshake is not over */
+    struct loop_timer retry;
+
+    struct os_pool *pool;   /* NULL: the loop takes the steps itself */
+    struct conn *lent;      /* whose step is being taken; NULL: nobody's */
+    enum tls_result result; /* of that step */
+    struct os_job job;
+    struct loop_task back;
+};
+
 struct loop {
     struct os *os;
     int epoll;
@@ -58,13 +74,10 @@ struct loop {
     struct list_node attend;  /* conns to send from or to end in step 6 */
     struct list_node waiting; /* conns that wait for memory, oldest first */
     struct list_node holding; /* conns that hold memory of a budget, oldest first */
-    struct list_node shaking; /* conns whose handshake can go on; those with a session first */
-    struct list_node silent;  /* clients whose handshake waits for them, oldest first */
-    int shake_count;          /* clients with a session whose handshake is not over */
-    struct loop_timer shake_timer;
-    struct list_node linger; /* conns that were closed and wait for the peer to notice */
-    struct list_node dead;   /* sources to release at the end of the turn */
+    struct list_node linger;  /* conns that were closed and wait for the peer to notice */
+    struct list_node dead;    /* sources to release at the end of the turn */
     struct loop_spare spares[LOOP_SPARE_COUNT];
+    struct loop_shakes shakes;
 
     _Atomic int64_t turn_ms; /* when this turn's work began; 0: it sleeps */
     atomic_bool is_asleep;   /* in epoll_wait, or about to be */

@@ -59,8 +59,8 @@ enum err loop_open(struct os *os, struct loop **loop_out)
     list_init(&loop->attend);
     list_init(&loop->waiting);
     list_init(&loop->holding);
-    list_init(&loop->shaking);
-    list_init(&loop->silent);
+    list_init(&loop->shakes.due);
+    list_init(&loop->shakes.silent);
     list_init(&loop->linger);
     list_init(&loop->dead);
     list_init(&loop->posted);
@@ -95,6 +95,7 @@ void loop_close(struct loop *loop)
     if (loop == NULL)
         return;
     conn_attend_all(loop); /* tells of closes that were asked for after the last turn */
+    conn_shake_take_back(loop);
     conn_end_linger(loop);
     release_dead(loop);
     for (int i = 0; i < LOOP_SPARE_COUNT; i++)
@@ -232,7 +233,7 @@ void loop_turn(struct loop *loop)
     fire_timers(loop);
     run_hooks(loop);
     conn_attend_all(loop);
-    conn_shake_some(loop);
+    conn_shake_next(loop);
     release_dead(loop);
 }
 

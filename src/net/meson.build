@@ -4,6 +4,7 @@ module_sources = files(
   'conn.c',
   'conn_receive.c',
   'conn_send.c',
+  'conn_shake.c',
   'listener.c',
   'loop.c',
   'loop_turn.c',

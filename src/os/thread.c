@@ -5,10 +5,13 @@
 #include <signal.h>
 #include <stdbool.h>
 #include <stdlib.h>
+#include <sys/resource.h>
 
 #include "base/mem.h"
 #include "os/errno.h"
 #include "os/os_priv.h"
+
+enum { BACKGROUND_NICE = 10 };
 
 struct os_thread {
     struct os *os;
@@ -19,6 +22,7 @@ struct os_thread {
 
 struct os_pool {
     struct os *os;
+    bool is_background;
     pthread_mutex_t lock;
     pthread_cond_t changed;
     struct list_node jobs; /* guarded by lock */
@@ -105,12 +109,16 @@ static struct os_job *pool_take(struct os_pool *pool, int done)
 
 static void pool_main(void *ctx)
 {
-    struct os_job *job = pool_take(ctx, 0);
+    struct os_pool *pool = ctx;
+    struct os_job *job;
 
+    if (pool->is_background) /* in Linux of this thread alone; refused, it runs like the others */
+        (void)setpriority(PRIO_PROCESS, 0, getpriority(PRIO_PROCESS, 0) + BACKGROUND_NICE);
+    job = pool_take(pool, 0);
     while (job != NULL) {
         job->run(job);
         job->done(job); /* the job may be gone now */
-        job = pool_take(ctx, 1);
+        job = pool_take(pool, 1);
     }
 }
 
@@ -125,7 +133,7 @@ static enum err pool_grow(struct os_pool *pool)
     return e;
 }
 
-enum err os_pool_open(struct os *os, int threads, struct os_pool **pool_out)
+static enum err pool_open(struct os *os, int threads, bool is_background, struct os_pool **pool_out)
 {
     struct os_pool *pool;
     enum err e;
@@ -136,6 +144,7 @@ enum err os_pool_open(struct os *os, int threads, struct os_pool **pool_out)
     if (pool == NULL)
         return E_NOMEM;
     pool->os = os;
+    pool->is_background = is_background;
     list_init(&pool->jobs);
     must(pthread_mutex_init(&pool->lock, NULL));
     must(pthread_cond_init(&pool->changed, NULL));
@@ -148,6 +157,16 @@ enum err os_pool_open(struct os *os, int threads, struct os_pool **pool_out)
     }
     *pool_out = pool;
     return E_OK;
+}
+
+enum err os_pool_open(struct os *os, int threads, struct os_pool **pool_out)
+{
+    return pool_open(os, threads, false, pool_out);
+}
+
+enum err os_pool_open_background(struct os *os, int threads, struct os_pool **pool_out)
+{
+    return pool_open(os, threads, true, pool_out);
 }
 
 /* One more thread, if there is work for it; with the lock held. */

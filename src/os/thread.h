@@ -47,6 +47,13 @@ struct os_job {
  */
 enum { OS_POOL_THREADS_MAX = 64 };
 NODISCARD enum err os_pool_open(struct os *os, int threads, struct os_pool **pool_out);
+
+/*
+ * The same for jobs that compute: its threads give way to all others of the process, and get a
+ * tenth of a processor that one of those keeps busy.
+ */
+NODISCARD enum err os_pool_open_background(struct os *os, int threads, struct os_pool **pool_out);
+
 void os_pool_submit(struct os_pool *pool, struct os_job *job);
 
 /* From now on up to so many jobs run at once, 1 to OS_POOL_THREADS_MAX; those that run go on. */

@@ -245,6 +245,11 @@ int64_t loop_turn_ms(const struct loop *loop)
     return loop->turn_ms == 0 ? 0 : os_mono_ms(loop->os) - loop->turn_ms;
 }
 
+void loop_lend_handshakes(struct loop *loop, struct os_pool *pool)
+{
+    /* there is no TLS here */
+}
+
 void loop_cut_off(struct loop *loop)
 {
     for (struct list_node *n = loop->conns.next; n != &loop->conns; n = n->next)

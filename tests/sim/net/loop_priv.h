@@ -6,7 +6,7 @@
 #include "net/link.h"
 #include "net/loop.h"
 
-/* As src/net/loop.c, step for step; only what waits and what is ready differs. */
+/* As src/net/loop_turn.c, step for step; only what waits and what is ready differs. */
 struct loop {
     struct os *os;
     struct sim_world *world;

@@ -86,6 +86,11 @@ enum err os_pool_open(struct os *os, int threads, struct os_pool **pool_out)
     return E_OK;
 }
 
+enum err os_pool_open_background(struct os *os, int threads, struct os_pool **pool_out)
+{
+    return os_pool_open(os, threads, pool_out); /* the seed decides who runs */
+}
+
 void os_pool_submit(struct os_pool *pool, struct os_job *job)
 {
     list_push_back(&pool->jobs, &job->node);

@@ -1,4 +1,6 @@
 /* TLS below a connection: the protocol notices nothing, and strangers cost little. */
+#include <semaphore.h>
+
 #include "base/buf.h"
 #include "config/config.h"
 #include "lib/certificate.h"
@@ -6,12 +8,15 @@
 #include "net/conn.h"
 #include "os/dir.h"
 #include "os/file.h"
+#include "os/thread.h"
 #include "rig.h"
 #include "tls/guard.h"
 #include "trace/trace.h"
 #include "unit.h"
 
 enum { LINES_SIZE = 20000 };
+
+static const char BEGIN[] = "\x16\3\1\2\0\1"; /* of a ClientHello */
 
 struct lab {
     struct rig *rig;
@@ -20,6 +25,9 @@ struct lab {
     struct trace *trace;
     char lines[LINES_SIZE]; /* of the trace */
     struct rig_conn *far;   /* that connects */
+    struct os_pool *pool;   /* NULL: the loop does the handshakes */
+    struct os_job blocker;  /* keeps the pool busy */
+    sem_t unblocked;
 };
 
 static void note(void *ctx, const char *line, size_t size)
@@ -87,10 +95,23 @@ static int setup(void **state)
     return 0;
 }
 
+static int setup_with_pool(void **state)
+{
+    struct lab *lab;
+
+    setup(state);
+    lab = *state;
+    assert_int_equal(os_pool_open_background(lab->rig->os, 1, &lab->pool), E_OK);
+    loop_lend_handshakes(lab->rig->loop, lab->pool);
+    return 0;
+}
+
 static int teardown(void **state)
 {
     struct lab *lab = *state;
 
+    os_pool_close(lab->pool);
+    loop_lend_handshakes(lab->rig->loop, NULL);
     if (lab->far->conn != NULL) {
         conn_close(lab->far->conn);
         loop_turn(lab->rig->loop);
@@ -248,25 +269,83 @@ static void who_only_looks_whether_somebody_listens_is_no_news(void **state)
 static void half_open_handshakes_give_way(void **state)
 {
     enum { MANY = 600, MOST = 256 };
-    static const char BEGIN[] = "\x16\3\1\2\0\1";
     struct lab *lab = *state;
     int fds[MANY];
 
     for (int i = 0; i < MANY; i++) {
         fds[i] = rig_dial(lab->rig);
         rig_say(fds[i], BEGIN, sizeof(BEGIN) - 1);
-        assert_true(lab->rig->loop->shake_count <= MOST);
+        assert_true(lab->rig->loop->shakes.count <= MOST);
     }
     dial(lab, NULL, &lab->rig->events);
     RIG_UNTIL(lab->rig, lab->far->connected == 1);
-    assert_true(lab->rig->loop->shake_count <= MOST);
+    assert_true(lab->rig->loop->shakes.count <= MOST);
     for (int i = 0; i < MANY; i++)
         close(fds[i]);
 }
 
-#define CASE(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
+static void block(struct os_job *job)
+{
+    sem_wait(&LIST_ENTRY(job, struct lab, blocker)->unblocked);
+}
+
+static void blocked(struct os_job *job)
+{
+}
+
+/* A client whose handshake waits for a pool that is busy. */
+static int dial_and_stall(struct lab *lab)
+{
+    int fd = rig_dial(lab->rig);
+
+    sem_init(&lab->unblocked, 0, 0);
+    lab->blocker = (struct os_job){.run = block, .done = blocked};
+    os_pool_submit(lab->pool, &lab->blocker);
+    rig_say(fd, BEGIN, sizeof(BEGIN) - 1);
+    RIG_UNTIL(lab->rig, lab->rig->loop->shakes.lent != NULL);
+    return fd;
+}
+
+static void others_are_served_while_a_handshake_is_computed(void **state)
+{
+    struct lab *lab = *state;
+    int stalled;
+
+    dial(lab, NULL, &lab->rig->events);
+    RIG_UNTIL(lab->rig, lab->far->connected == 1);
+    conn_send_copy(lab->far->conn, slice_of_text("a"));
+    RIG_UNTIL(lab->rig, lab->far->received > 0); /* it goes to and fro from here on */
+    stalled = dial_and_stall(lab);
+    lab->far->received = 0;
+    RIG_UNTIL(lab->rig, lab->far->received >= 100);
+    assert_non_null(lab->rig->loop->shakes.lent);
+    sem_post(&lab->unblocked);
+    close(stalled);
+}
+
+static void a_socket_that_the_pool_has_is_closed_when_it_is_back(void **state)
+{
+    struct lab *lab = *state;
+    int fd = dial_and_stall(lab);
+    char byte;
+
+    conn_close(lab->rig->conns[0].conn);
+    RIG_UNTIL(lab->rig, lab->rig->conns[0].is_closed);
+    assert_int_equal(recv(fd, &byte, 1, MSG_DONTWAIT), -1);
+    assert_int_equal(errno, EAGAIN);
+    sem_post(&lab->unblocked);
+    rig_hear_end(lab->rig, fd);
+    close(fd);
+}
+
+#define CASE(name) cmocka_unit_test_setup_teardown(name, setup, teardown), WITH_POOL(name)
+#define WITH_POOL(name)                                        \
+    {                                                          \
+#name " (pool)", name, setup_with_pool, teardown, NULL \
+    }
 
 TESTS(test_tls, CASE(bytes_and_files_arrive_as_they_are), CASE(nothing_is_left_behind_by_a_pause),
       CASE(a_peer_with_another_name_is_refused), CASE(who_mixes_up_tls_and_plaintext_is_told_apart),
-      CASE(who_only_looks_whether_somebody_listens_is_no_news),
-      CASE(half_open_handshakes_give_way));
+      CASE(who_only_looks_whether_somebody_listens_is_no_news), CASE(half_open_handshakes_give_way),
+      WITH_POOL(others_are_served_while_a_handshake_is_computed),
+      WITH_POOL(a_socket_that_the_pool_has_is_closed_when_it_is_back));
